@@ -1,7 +1,7 @@
 //! Prints the output, warnings and errors of commands.
 
 use std::fmt;
-use std::io::{ErrorKind, Write};
+use std::io::{ErrorKind, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tracing::Level;
@@ -34,6 +34,14 @@ pub(super) fn write(text: fmt::Arguments<'_>) -> bool {
 /// Prints a line to standard error. The line is escaped, so it may contain untrusted text.
 pub(super) fn warn(line: &str) {
     write_to_stderr(Level::WARN, &format!("razz-dealer: {}\n", escape_line(line)));
+}
+
+/// Like [`warn`], but only at a terminal. Use it for what a correct command would print too, because cron mails all
+/// output.
+pub(super) fn advise(line: &str) {
+    if std::io::stderr().is_terminal() {
+        warn(line);
+    }
 }
 
 /// Like [`warn`], but systemd's journal files the line as an error.

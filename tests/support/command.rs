@@ -58,6 +58,27 @@ pub fn run(args: &[&str]) -> RunOutput {
     Process::start(args).finish(TIMEOUT)
 }
 
+/// Runs `command` at a terminal, using `script` from util-linux. Returns all that it printed, which must be a success.
+pub fn run_at_terminal(command: &Command) -> String {
+    let words = std::iter::once(command.get_program()).chain(command.get_args());
+    let quoted: Vec<_> = words.map(|word| format!("'{}'", word.to_string_lossy().replace('\'', r"'\''"))).collect();
+    let mut script = Command::new("script");
+    script.args(["--quiet", "--return", "--command", &quoted.join(" "), "/dev/null"]);
+    script.env("SHELL", "/bin/sh").stdin(Stdio::null());
+    for (name, value) in command.get_envs() {
+        if let Some(value) = value {
+            script.env(name, value);
+        } else {
+            script.env_remove(name);
+        }
+    }
+
+    let ended = script.output_with_timeout().expect("`script` starts");
+    let text = String::from_utf8(ended.stdout).expect("text");
+    assert!(ended.status.success(), "{quoted:?}: {text}");
+    text
+}
+
 /// A child process that is expected to exit. It is killed if it is still running when dropped.
 pub struct Process(Child);
 

@@ -1,6 +1,7 @@
 //! Options shared by several commands: the service address, the database, keys, IDs, currencies and dates.
 
 pub(super) mod access;
+pub(super) mod currencies;
 pub(super) mod database;
 pub(super) mod database_guard;
 pub(super) mod deck_keys;

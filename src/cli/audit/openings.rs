@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::source::{HandSource, SourceArgs};
 use crate::cli::args::database::Mode;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::warn;
+use crate::cli::output::{advise, warn};
 use crate::pb;
 use crate::text::{escape_for_history, escape_line};
 
@@ -37,7 +37,7 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     source.close().await;
     let (count, damaged) = listed?;
     if count == 0 {
-        warn("no deck openings were found");
+        advise("no deck openings were found");
     }
     for table in &damaged {
         warn(&format!("table {table} has a damaged record, so an opening may be missing"));

@@ -8,7 +8,7 @@ use super::options::{CurrencyArgs, Format, ListArgs, PeriodArgs};
 use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::{parse_player, zone};
-use crate::cli::output::warn;
+use crate::cli::output::{advise, warn};
 use crate::client::FailedCall;
 use crate::engine::PlayerId;
 use crate::lists::{books, records};
@@ -46,10 +46,11 @@ impl FilterArgs {
     }
 
     fn list_layout(&self, noun: &str, currency: Option<&str>) -> ListLayout {
-        match &self.player {
-            Some(player) => ListLayout::new(&format!("{noun} of {player}"), currency).with_player_hints(),
+        let layout = match &self.player {
+            Some(player) => ListLayout::new(&format!("{noun} of {player}"), currency).with_player_hints(&[player]),
             None => ListLayout::new(noun, currency),
-        }
+        };
+        layout.with_currency_option(&self.currency)
     }
 }
 
@@ -119,7 +120,7 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
     {
         let tables = if args.include_closed { "any table" } else { "an open table" };
         let scope = if filter.all_currencies { "" } else { " in this currency: --all-currencies includes the others" };
-        warn(&format!("{player} has a wallet, but no seat at {tables}{scope}"));
+        advise(&format!("{player} has a wallet, but no seat at {tables}{scope}"));
         layout = layout.without_hints();
     }
     layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(checked_row).collect()).await
@@ -305,7 +306,8 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
     if !args.all_currencies {
         layout = layout.with_hint("the other currencies, with --all-currencies");
     }
-    layout.with_period(&period).print(args.list.format(), books::PAYMENTS, pages, Ok).await
+    let layout = layout.with_currency_option(&args.currency).with_period(&period);
+    layout.print(args.list.format(), books::PAYMENTS, pages, Ok).await
 }
 
 /// Options of `table-history`.

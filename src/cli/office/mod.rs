@@ -3,6 +3,7 @@
 //! Each list is defined by a request and a set of columns. `service` fetches the pages, and `printer` writes them as
 //! text, CSV or JSON.
 
+mod empty_result;
 pub(super) mod lists;
 mod names;
 mod options;

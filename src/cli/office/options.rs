@@ -4,7 +4,7 @@ use jiff::tz::TimeZone;
 
 use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::{parse_currency, zone};
-use crate::cli::output::warn;
+use crate::cli::output::advise;
 use crate::engine::Currency;
 
 #[derive(Clone, Debug, clap::Args)]
@@ -48,9 +48,9 @@ pub(super) struct ZoneArgs {
 impl ZoneArgs {
     pub fn resolve(&self, format: Format) -> TimeZone {
         let time_zone = self.time_zone.clone().unwrap_or_else(zone::system_zone);
-        // Unlike text and JSON, CSV output does not state its time zone, so report the zone on standard error.
+        // Unlike text and JSON, CSV output does not state its time zone, so tell a user at a terminal.
         if format == Format::Csv && self.time_zone.is_none() {
-            warn(&format!("times and days are in {}", zone::name(&time_zone)));
+            advise(&format!("times and days are in {}", zone::name(&time_zone)));
         }
         time_zone
     }
@@ -67,6 +67,11 @@ impl CurrencyArgs {
     /// Returns the currency's name, which is empty for the default currency.
     pub fn name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
+    }
+
+    /// Whether the user chose a currency, which may be the default one.
+    pub const fn is_given(&self) -> bool {
+        self.currency.is_some()
     }
 }
 

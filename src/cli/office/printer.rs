@@ -4,19 +4,27 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde_json::Value;
 
+use super::empty_result::explain_empty_result;
 use super::names::TableNames;
-use super::options::Format;
-use super::service::{ListCall, Pages};
+use super::options::{CurrencyArgs, Format};
+use super::service::{ListCall, Pages, Service};
 use crate::cli::args::times::{Period, format_local_time};
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::{warn, write};
+use crate::cli::output::{advise, warn, write};
+use crate::engine::PlayerId;
 use crate::lists::{Cell, Column, csv_line};
 use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_rtl};
 
 /// Everything that is printed around the rows of a list, such as its title and totals.
 pub(super) struct ListLayout {
     title: String,
+    /// The currency of the rows, or `None` if they can be in different currencies.
+    currency: Option<String>,
+    /// Whether the user chose the currency, and so knows that the others are left out.
+    is_currency_chosen: bool,
+    /// The players by whom the list is filtered.
+    players: Vec<String>,
     /// The top-level fields of the JSON output, other than the rows.
     fields: Vec<(&'static str, Value)>,
     /// The totals printed below the rows in text output.
@@ -26,7 +34,7 @@ pub(super) struct ListLayout {
     /// Hints about possible typos in the options, printed if the list is empty. The dealer cannot detect such typos,
     /// because it has no list of players or currencies.
     hints: Vec<&'static str>,
-    /// How to read the rows. It follows them in text output, and goes to standard error with CSV and JSON.
+    /// How to read the rows. It follows them in text output, and is advice with CSV and JSON.
     note: Option<&'static str>,
 }
 
@@ -44,6 +52,9 @@ impl ListLayout {
             currency.filter(|name| !name.is_empty()).map(|_| "the spelling of the currency").into_iter().collect();
         ListLayout {
             title,
+            currency: currency.map(str::to_owned),
+            is_currency_chosen: false,
+            players: Vec::new(),
             fields,
             hints,
             note: None,
@@ -51,6 +62,10 @@ impl ListLayout {
             zone: TimeZone::UTC,
             names: TableNames::default(),
         }
+    }
+
+    pub fn with_currency_option(self, option: &CurrencyArgs) -> ListLayout {
+        ListLayout { is_currency_chosen: option.is_given(), ..self }
     }
 
     pub fn with_period(self, period: &Period) -> ListLayout {
@@ -84,9 +99,10 @@ impl ListLayout {
     }
 
     /// Adds the hints for a list that is filtered by player.
-    pub fn with_player_hints(mut self) -> ListLayout {
+    pub fn with_player_hints(mut self, players: &[&PlayerId]) -> ListLayout {
+        self.players = players.iter().map(ToString::to_string).collect();
         self.hints.insert(0, "the spelling of each player's ID (case matters)");
-        if self.fields.contains(&("currency", "".into())) {
+        if self.currency.as_deref() == Some("") {
             self.hints.push("the currency (without --currency, only the default currency is included)");
         }
         self
@@ -124,7 +140,7 @@ impl ListLayout {
     }
 
     /// Prints output that has totals but no rows. In CSV, the totals form a single row.
-    pub fn print_totals(&self, format: Format) {
+    pub async fn print_totals(&self, format: Format, service: &Service) {
         match format {
             Format::Text => self.print_text(Vec::new()),
             Format::Json => say!("{{{}}}", format_json_members(&self.fields)),
@@ -135,20 +151,26 @@ impl ListLayout {
             }
         }
         self.print_note(format);
-        self.warn_if_csv_omits_currencies(format);
+        self.warn_if_csv_omits_currencies(format, service).await;
     }
 
     /// Unlike the title of text output, an empty cell does not tell the reader that other currencies are missing.
-    fn warn_if_csv_omits_currencies(&self, format: Format) {
-        if format == Format::Csv && self.fields.contains(&("currency", "".into())) {
-            warn("this covers only the default currency: repeat it with --currency for each other one");
+    async fn warn_if_csv_omits_currencies(&self, format: Format, service: &Service) {
+        if format == Format::Csv && self.currency.as_deref() == Some("") && !self.is_currency_chosen {
+            service.read_currencies().await.warn_if_omitted();
         }
+    }
+
+    async fn explain_empty_list(&self, service: &Service) {
+        let hint =
+            (!self.hints.is_empty()).then(|| format!("if you expected rows, check {}", self.hints.join(" and ")));
+        explain_empty_result(service, self.currency.as_deref(), &self.players, hint.as_deref()).await;
     }
 
     fn print_note(&self, format: Format) {
         match self.note {
             Some(note) if format == Format::Text => say!("\n{note}"),
-            Some(note) => warn(&note.replace('\n', " ")),
+            Some(note) => advise(&note.replace('\n', " ")),
             None => {}
         }
     }
@@ -170,6 +192,13 @@ impl ListLayout {
         }
 
         printer.finish(pages.has_more());
+
+        if printer.is_empty {
+            printer.layout.explain_empty_list(pages.service).await;
+        } else {
+            printer.layout.print_note(format);
+        }
+        printer.layout.warn_if_csv_omits_currencies(format, pages.service).await;
         warn_if_truncated(&pages);
         for id in &pages.damaged {
             warn(&format!("{id} is omitted because it cannot be read: run `razz-dealer reconcile` for details"));
@@ -239,21 +268,13 @@ impl<'a, R> Printer<'a, R> {
         write(format_args!("{}", std::mem::take(&mut self.buffer)))
     }
 
-    fn finish(mut self, has_more: bool) {
+    fn finish(&mut self, has_more: bool) {
         self.flush();
         match self.format {
             Format::Text if self.is_empty => self.layout.print_text(vec!["Nothing was found.".to_owned()]),
             Format::Text => self.layout.print_text(align_rows(&self.table, &self.layout.zone, &self.layout.names)),
             Format::Csv => {}
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
-        }
-
-        if !self.is_empty {
-            self.layout.print_note(self.format);
-        }
-        self.layout.warn_if_csv_omits_currencies(self.format);
-        if self.is_empty && !self.layout.hints.is_empty() {
-            warn(&format!("if you expected rows, check {}", self.layout.hints.join(" and ")));
         }
     }
 }

@@ -7,6 +7,7 @@ use anyhow::{anyhow, ensure};
 use tokio::time::{sleep, timeout};
 
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::currencies::CurrenciesInUse;
 use crate::client::{Address, Client, FailedCall};
 use crate::pb;
 
@@ -95,6 +96,10 @@ impl Service {
         Ok((first, pages))
     }
 
+    pub async fn read_currencies(&self) -> CurrenciesInUse {
+        CurrenciesInUse::from_response(self.call(CurrenciesInUse::request()).await.unwrap_or_default())
+    }
+
     /// Checks that a row is in the requested currency. An older service ignores the currency in a request, and its rows
     /// could be mistaken for the requested ones.
     pub fn check_currency(&self, requested: &str, returned: &str) -> anyhow::Result<()> {
@@ -106,7 +111,7 @@ impl Service {
 
 /// A pager over the remaining rows of a list.
 pub(super) struct Pages<'a, L: ListCall> {
-    service: &'a Service,
+    pub service: &'a Service,
     request: L,
     /// Rows that have been fetched but not yet returned.
     rows: Vec<L::Row>,

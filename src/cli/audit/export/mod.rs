@@ -11,6 +11,7 @@ use self::period::parse_time;
 use super::output::Output;
 use super::source;
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::currencies::CurrenciesInUse;
 use crate::cli::args::database::Mode;
 use crate::cli::args::{parse_currency, parse_player, parse_table};
 use crate::cli::exit::{CLEAN, UNUSABLE};
@@ -116,6 +117,11 @@ impl ExportArgs {
         self.currency.as_ref().map_or("", Currency::as_str)
     }
 
+    /// Whether no option chooses a currency, so that the user may not know that the named ones are left out.
+    fn may_omit_currencies(&self) -> bool {
+        self.currency.is_none() && !self.all_currencies && self.table.is_none()
+    }
+
     /// Whether each hand is written to a separate file in a folder.
     fn is_folder(&self) -> bool {
         self.format == Format::Phh && self.out.is_dir()
@@ -217,6 +223,9 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
         }
     }
 
+    if args.may_omit_currencies() {
+        CurrenciesInUse::read_from_database(dealer).await.warn_if_omitted();
+    }
     finish_export(output, counts, args)
 }
 
@@ -272,6 +281,11 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
         output.append(&ExportFormat::from(args.format).file_header(&args.currencies()))?;
     }
 
+    if args.may_omit_currencies()
+        && let Ok(response) = client.wallets.list_wallets(CurrenciesInUse::request()).await
+    {
+        CurrenciesInUse::from_response(response.into_inner()).warn_if_omitted();
+    }
     finish_export(output, counts, args)
 }
 
@@ -319,9 +333,6 @@ fn finish_export(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::R
     if voided > 0 {
         let hands = if voided == 1 { "hand is" } else { "hands are" };
         warn(&format!("{voided} voided {hands} left out: only the formats json and csv include voided hands"));
-    }
-    if args.currency.is_none() && !args.all_currencies && args.table.is_none() {
-        warn("this covers only the default currency: add --all-currencies for the others");
     }
 
     // Fail if every hand was unreadable, perhaps for lack of a key. Writing an empty file would block the next attempt,

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use super::ExportArgs;
 use crate::cli::args::times::{Day, Period, Time, now_in};
 use crate::cli::args::zone;
-use crate::cli::output::warn;
+use crate::cli::output::advise;
 use crate::engine::Micros;
 
 /// All options of `export`, with times as the user typed them. The public [`ExportArgs`] holds the resolved times.
@@ -28,7 +28,7 @@ impl Options {
         let Options { args, from, until, day, zone } = self;
         let is_relative = |time| matches!(time, Some(Time::StartOf(Day::Today | Day::Yesterday)));
         if zone.is_none() && (day.is_some() || is_relative(from) || is_relative(until)) {
-            warn("times and days are in UTC: --time-zone selects another zone");
+            advise("times and days are in UTC: --time-zone selects another zone");
         }
         let now = now_in(zone.unwrap_or(TimeZone::UTC))?;
         let resolve = |time: Option<Time>| time.map(|time| time.resolve(&now)).transpose();

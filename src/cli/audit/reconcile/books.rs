@@ -7,10 +7,11 @@ use anyhow::{Context, bail};
 use jiff::tz::TimeZone;
 
 use crate::audit::ReplayedBooks;
+use crate::cli::args::currencies::describe_currencies;
 use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::{parse_currency, zone};
 use crate::cli::files::{self, AtomicFile};
-use crate::cli::output::warn;
+use crate::cli::output::{advise, warn};
 use crate::engine::Currency;
 use crate::grpc;
 use crate::lists::books::BOOKS;
@@ -117,7 +118,13 @@ impl BooksFile {
     }
 
     /// Writes the file if the check has passed. Otherwise the replay may have lacked records, or included false ones.
-    pub fn finish(&self, books: ReplayedBooks, has_passed: bool) -> anyhow::Result<()> {
+    /// `totals` has the chips in each named currency.
+    pub fn finish(
+        &self,
+        books: ReplayedBooks,
+        has_passed: bool,
+        totals: &BTreeMap<String, i128>,
+    ) -> anyhow::Result<()> {
         let BooksFile { path, name, period, currency, .. } = self;
         if !has_passed {
             warn(&format!("{name} was not written, because the check has not passed"));
@@ -135,10 +142,12 @@ impl BooksFile {
         let file = AtomicFile::with_contents(path, files::DEFAULT_MODE, csv.as_bytes());
         file.and_then(AtomicFile::publish).with_context(|| format!("{name} cannot be written"))?;
 
+        let others = describe_currencies(totals.keys().map(String::as_str).filter(|other| *other != currency.as_str()));
         let currency = if currency.is_default() { "the default currency" } else { currency.as_str() };
-        warn(&format!("{name} has the books {period}, in {currency} only"));
+        advise(&format!("{name} has the books {period}, in {currency} only"));
         if rows.iter().all(|row| row.opening.total() == 0 && row.movements.deposits == 0) {
-            warn("this currency had no chips in the period: check --currency");
+            let others = others.map(|names| format!(". The room uses {names}")).unwrap_or_default();
+            warn(&format!("{currency} had no chips in the period: check --currency{others}"));
         }
         if unreadable > 0 {
             warn(&format!("warning: the books are provisional. Hands and transfers that are damaged: {unreadable}"));

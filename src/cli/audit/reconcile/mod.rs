@@ -327,7 +327,7 @@ async fn check_database(
     }
 
     if let Some((file, books)) = books_file.zip(books) {
-        file.finish(books, outcome.findings.is_empty())?;
+        file.finish(books, outcome.findings.is_empty(), &outcome.currencies)?;
     }
     Ok(code)
 }

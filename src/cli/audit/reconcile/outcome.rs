@@ -285,6 +285,9 @@ impl CheckOutcome {
         if let Some(scripted @ 1..) = coverage.scripted_hand_count {
             say!("not random: {} with a scripted deck", pluralise(scripted, "hand"));
         }
+        if self.chips == 0 && !self.currencies.is_empty() {
+            say!("the last line counts only the default currency, so it leaves out these chips:");
+        }
         for (currency, chips) in &self.currencies {
             say!("currency {}: {chips} chips", escape_for_terminal(currency));
         }

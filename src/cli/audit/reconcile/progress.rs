@@ -1,10 +1,12 @@
-//! Shows the progress of a check on standard error: as a bar on a terminal, and as an occasional line otherwise.
+//! Shows the progress of a check on standard error: as a bar on a terminal, and as an occasional line in a service's
+//! log. Anywhere else it is left out, because cron mails all output.
 
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::output::warn;
+use crate::os;
 
 /// The delay before the first progress line. The delay doubles after each line, up to `MAX_INTERVAL`, so that a long
 /// run does not flood a log.
@@ -35,7 +37,7 @@ impl ProgressMeter {
                     self.0.finish_and_clear();
                     return done;
                 }
-                Err(_) if self.0.is_hidden() => {
+                Err(_) if self.0.is_hidden() && is_stderr_a_service_log() => {
                     warn(&format!("checked {} of about {} records", self.0.position(), self.0.length().unwrap_or(0)));
                     interval = MAX_INTERVAL.min(2 * interval);
                 }
@@ -43,4 +45,9 @@ impl ProgressMeter {
             }
         }
     }
+}
+
+/// Whether standard error goes to systemd's journal, or to the log of a pod in Kubernetes.
+fn is_stderr_a_service_log() -> bool {
+    os::is_journal(&std::io::stderr()) || std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
 }

@@ -45,6 +45,7 @@ pub(super) async fn report_balances(args: &BalancesArgs) -> anyhow::Result<u8> {
     let (incomplete, coverage) = check_coverage(report.coverage);
 
     ListLayout::new(&format!("Balances{provisional}{incomplete}"), Some(args.currency.name()))
+        .with_currency_option(&args.currency)
         .with_time(at, zone)
         .with_hint("the time (a day means its start)")
         .with_note(Some(books::OWED_NOTE))

@@ -4,6 +4,7 @@ use super::finality::{check_finality, page_check};
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::args::{parse_player, zone};
 use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{ListLayout, format_thousands};
 use crate::cli::office::service::{ListCall, Pages};
@@ -48,7 +49,7 @@ impl BooksArgs {
         let format = self.scope.list.format();
         // In text, a single row would only repeat the totals.
         if format == Format::Text && self.by.is_none() {
-            layout.print_totals(format);
+            layout.print_totals(format, pages.service).await;
             return Ok(CLEAN);
         }
         layout.print(format, columns, pages, check_page).await
@@ -77,7 +78,8 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     let total = report.total.unwrap_or_default();
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
     if opening.total == 0 && total.deposits == 0 {
-        warn("this currency had no chips in the period: `razz-dealer wallets --all-currencies` shows those in use");
+        let hint = "this currency had no chips in the period";
+        explain_empty_result(&service, Some(scope.currency.name()), &[], Some(hint)).await;
     }
 
     let mark = check_finality(total.provisional, total.standby_behind);
@@ -125,7 +127,9 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
     let total = report.total.unwrap_or_default();
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
     if opening.total == 0 && total.deposits == 0 {
-        warn("this player had no chips in the period: check the spelling of the ID (case matters), and --currency");
+        let hint =
+            "this player had no chips in the period: check the spelling of the ID (case matters), and --currency";
+        explain_empty_result(&service, Some(scope.currency.name()), &[player.to_string()], Some(hint)).await;
     }
 
     let mark = check_finality(total.provisional, total.standby_behind);
@@ -153,13 +157,14 @@ async fn report_current_books(args: &ScopeArgs) -> anyhow::Result<u8> {
 
     let subject = match (books.difference, books.deposits) {
         (0, 0) => {
-            warn("this currency has never had a deposit: `razz-dealer wallets --all-currencies` shows those in use");
+            explain_empty_result(&service, Some(currency), &[], Some("this currency has never had a deposit")).await;
             "The books are empty"
         }
         (0, _) => "The books agree",
         _ => "The books differ",
     };
     ListLayout::new(subject, Some(currency))
+        .with_currency_option(&args.currency)
         .with_total("deposits", "Deposits", books.deposits)
         .with_total("withdrawals", "less withdrawals", books.withdrawals)
         .with_total("in_wallets", "less wallets of players", books.in_wallets)
@@ -167,7 +172,8 @@ async fn report_current_books(args: &ScopeArgs) -> anyhow::Result<u8> {
         .with_total("uncollected_rake", "less uncollected rake", books.uncollected_rake)
         .with_total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
         .with_total("difference", "Difference", books.difference)
-        .print_totals(args.list.format());
+        .print_totals(args.list.format(), &service)
+        .await;
 
     if books.difference == 0 {
         return Ok(CLEAN);

@@ -33,7 +33,7 @@ A period includes --from and excludes --until. Without these options, it covers 
 
 The time zone comes from --time-zone, or else from TZ, /etc/localtime or /etc/timezone. If the machine's zone has no
 IANA name, the command prints a warning and uses UTC. Text and JSON output state the time zone. For CSV without
---time-zone, the zone is printed to standard error.
+--time-zone, the zone is printed to standard error if that is a terminal.
 
 Totals cover the whole period even with --limit, and a note on standard error reports any omitted rows. The 5,000 newest
 tables are shown by name, followed by the ID if the name is ambiguous. Older tables are shown by ID. An unknown player

@@ -36,7 +36,7 @@ pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArg
     let layout = scope
         .list_layout(&format!("Sessions of {player}"), &period, report.coverage)
         .with_note(has_period.then_some(WHOLE_SESSIONS_NOTE))
-        .with_player_hints()
+        .with_player_hints(&[player])
         .with_table_names(names);
     layout.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
 }
@@ -75,7 +75,7 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
     let pair = report.pair.unwrap_or_default();
     let layout = scope
         .list_layout(&format!("Hands of {player} and {other}"), &period, report.coverage)
-        .with_player_hints()
+        .with_player_hints(&[player, other])
         .with_table_names(names)
         .with_json_field("player_id", pair.player_id)
         .with_json_field("other_player_id", pair.other_player_id)
@@ -120,7 +120,8 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let (report, pages) = service.list(request, scope.list.limit()).await?;
 
     let subject = table.as_ref().map_or_else(|| "Results".to_owned(), |table| format!("Results at table {table}"));
-    let layout = ScopeArgs::layout_for_currency(&report.currency, &subject, &period, report.coverage)
+    let layout = scope
+        .layout_for_currency(&report.currency, &subject, &period, report.coverage)
         .with_json_field("table_id", id)
         .with_total("hand_count", "Hands", report.hand_count)
         .with_total("total_bought_in", "Bought in", report.total_bought_in)

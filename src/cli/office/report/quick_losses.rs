@@ -2,9 +2,10 @@
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::exit::CLEAN;
+use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{format_thousands, warn_if_truncated};
-use crate::cli::output::warn;
+use crate::cli::output::advise;
 use crate::lists::reports;
 use crate::pb;
 
@@ -26,7 +27,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 
     let format = scope.list.format();
     if format == Format::Csv {
-        warn(CAUTION);
+        advise(CAUTION);
     }
     if format != Format::Text {
         return layout.with_note(note).print(format, reports::QUICK_LOSSES, pages, Ok).await;
@@ -47,6 +48,9 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     lines.extend([conclusion, CAUTION].map(str::to_owned));
 
     layout.print_text(lines);
+    if report.hand_count == 0 {
+        explain_empty_result(&service, Some(scope.currency.name()), &[], None).await;
+    }
     warn_if_truncated(&pages);
     Ok(CLEAN)
 }

@@ -39,11 +39,12 @@ impl ScopeArgs {
         period: &Period,
         coverage: Option<pb::ReportCoverage>,
     ) -> ListLayout {
-        ScopeArgs::layout_for_currency(self.currency.name(), subject, period, coverage)
+        self.layout_for_currency(self.currency.name(), subject, period, coverage)
     }
 
     /// Like `list_layout`, but uses the given currency instead of `--currency`.
     pub(super) fn layout_for_currency(
+        &self,
         currency: &str,
         subject: &str,
         period: &Period,
@@ -51,6 +52,7 @@ impl ScopeArgs {
     ) -> ListLayout {
         let (mark, coverage) = check_coverage(coverage);
         ListLayout::new(&format!("{subject}{mark}"), Some(currency))
+            .with_currency_option(&self.currency)
             .with_period(period)
             .with_json_field("coverage", coverage)
     }

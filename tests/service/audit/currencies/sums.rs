@@ -63,6 +63,7 @@ fn check_summaries(source: [&str; 2]) {
 
     let text = reconcile(&["--table", &table_id(2)]);
     assert!(text.contains("\ncurrency cup: 400 chips\n1 table") && text.ends_with(" 0 chips: 0 findings\n"), "{text}");
+    assert!(text.contains("only the default currency, so it leaves out these chips:\ncurrency cup"), "{text}");
 
     let summary: Value = serde_json::from_str(&reconcile(&["--json"])).expect("one object");
     assert_eq!((&summary["chips"], &summary["currencies"]), (&json!(1000), &json!({"cup": 1000, "play": 2000})));

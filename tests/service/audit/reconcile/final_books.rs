@@ -239,7 +239,7 @@ async fn books_are_written_only_for_a_final_period_after_a_full_check_that_passe
     assert!(!fs::exists(&books).expect("a folder"));
 
     owner.run("UPDATE wallets SET balance = balance - 1 WHERE player = 'cy'").await;
-    assert_exit(&check(&[day[0], day[1], "--state", &state, "--full"]), 0, &["in the default currency only"]);
+    assert_exit(&check(&[day[0], day[1], "--state", &state, "--full"]), 0, &[": 0 findings\n"]);
     let written = fs::read_to_string(&books).expect("the books");
     // The history has deposits of 1,000, 1,000, 300 and 70, and a withdrawal of 50.
     assert!(written.contains("\r\n,final,,2026-01-15T00:00:00+00:00,2026-01-16T00:00:00+00:00,0,0,0,0,0,2370,50,"));

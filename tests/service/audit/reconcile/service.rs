@@ -150,6 +150,8 @@ async fn reconcile_lists_checks_that_an_older_dealer_skips() {
     let key = signer(1).verifier().to_string();
     let mut command =
         command(&["reconcile", "--connect", &address, "--checkpoint", &checkpoint, "--verifier-key", &key]);
+    // Progress is printed only to the log of a service.
+    command.env("KUBERNETES_SERVICE_HOST", "127.0.0.1");
     let mut child = command.spawn().expect("the command starts");
 
     let responses = calls.recv().with_timeout("a call").await.expect("a call");

@@ -3,6 +3,7 @@
 use razz_dealer::dealer::RequestContext;
 use razz_dealer::engine::PlayerId;
 use razz_dealer::pb;
+use support::command::run;
 use support::test_dealer::{TestDb, chips, context};
 use support::test_server::TestServer;
 
@@ -25,6 +26,16 @@ const PAYMENTS: [(&str, i64, &str, &str); 6] = [
     ("ann", -4, "thief", "2025-03-31T00:00:00+02:00"),
     ("ann eur", 7, "thief", "2025-03-31T00:00:00+02:00"),
     ("house", 5, "thief-2", "2025-03-31T00:00:00+02:00"),
+];
+const OMITS_EUR: &str = "covers only the default currency, but the room also uses eur";
+const CSV_COMMANDS: [&str; 7] = [
+    "payments --csv",
+    "wallets --csv",
+    "transfers --player ann --csv",
+    "report books --csv",
+    "report balances --at now --csv",
+    "report results --csv",
+    "export --format csv --out -",
 ];
 const LAST_DAYS_OF_MARCH: &str = "--from 2025-03-29 --until 2025-04-01";
 
@@ -84,11 +95,10 @@ async fn books_and_statements_say_what_they_cover() {
         ("books --by day --limit 1", 0, "\n2025-03-28 "),
         // This period needs two pages.
         ("books --from 2022-01-01 --until 2025-04-01 --by day", 0, "\n2025-03-31    1,230 "),
-        ("books --day 2025-03-31 --currency eru", 0, "had no chips in the period"),
+        ("books --day 2025-03-31 --currency eru", 0, "The room uses the default currency, eur"),
         ("statement Ann", 0, "check the spelling"),
         ("statement house", 2, "The books show the chips of the house"),
         ("books --day 2025-03-30", 0, "You may also owe unpaid prize pools"),
-        ("books --day 2025-03-30 --csv", 0, "You may also owe unpaid prize pools"),
         ("statement ann", 0, "prize pools and seamless wallets"),
         ("balances --at 2025-03-31", 0, "Balances, default currency, at 2025-03-31 00:00 (Europe/Berlin)"),
         ("balances --at 2025-03-31 --limit 1", 0, "1,230\n\nOnly chips that the dealer holds"),
@@ -109,11 +119,48 @@ async fn csv_warns_if_it_covers_only_the_default_currency() {
     let db = TestDb::sqlite();
     let server = serve_payments(&db, "").await;
 
-    for list in ["payments", "wallets", "transfers --player ann", "report books", "report results"] {
-        for (option, warns) in [("", true), (" --currency eur", false)] {
-            let warnings = OfficeCli(server.address()).run(&format!("{list} --csv{option}"), 0).err;
-            assert_eq!(warnings.contains("covers only the default currency"), warns, "{list}{option}: {warnings}");
+    for list in CSV_COMMANDS {
+        for (option, warns) in [("", true), (" --currency eur", false), (" --currency=", false)] {
+            let warnings = OfficeCli(server.address()).run(&format!("{list}{option}"), 0).err;
+            assert_eq!(warnings.contains(OMITS_EUR), warns, "{list}{option}: {warnings}");
         }
+    }
+    assert_contains(&run(&["export", "--database", &db.url(), "--format", "csv", "--out", "-"]).err, &[OMITS_EUR]);
+}
+
+/// Starts a server whose only wallet is the one with this key.
+async fn serve_one_wallet(db: &TestDb, key: &str) -> TestServer {
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    let wallet = PlayerId::from_wallet_key(key).expect("a wallet");
+    server.dealer.deposit(wallet, chips(7), &context()).await.expect("a deposit");
+    wait_for_reports(&mut server.client).await;
+    server
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn csv_has_no_warning_in_a_room_with_one_currency() {
+    let db = TestDb::sqlite();
+    let server = serve_one_wallet(&db, "ann").await;
+
+    for list in CSV_COMMANDS {
+        assert_eq!(OfficeCli(server.address()).run(list, 0).err, "", "{list}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn empty_result_names_the_currency_that_the_room_uses() {
+    let db = TestDb::sqlite();
+    let server = serve_one_wallet(&db, "ann eur").await;
+    let lists = ["tables", "hands", "wallets", "payments", "transfers --player ann"];
+    let money = ["balances --at now", "books", "books --day today", "statement ann", "rake", "results"];
+    let players = ["sessions ann", "pair ann bob", "suspicious", "quick-losses"];
+    let reports = money.into_iter().chain(players).map(|report| format!("report {report}"));
+
+    for line in lists.into_iter().map(str::to_owned).chain(reports) {
+        let warning = OfficeCli(server.address()).run(&line, 0).err;
+
+        let expected = "razz-dealer: no wallet is in the default currency: add --currency. The room uses eur\n";
+        assert_eq!(warning, expected, "{line}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! The back-office commands explain results that could be misread.
 
 use razz_dealer::pb::RulesPreset::Pokerstars;
+use support::command::run_at_terminal;
 use support::requests::leave_seat;
 use support::test_dealer::{TestDb, settings};
 use support::test_server::TestServer;
@@ -8,6 +9,7 @@ use support::wait::eventually;
 
 use super::{OfficeCli, assert_contains};
 use crate::histories::export::dealer_with_key_file;
+use crate::reports::compare::wait_for_reports;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn suspension_mentions_a_lifted_block_only_if_there_was_one() {
@@ -47,7 +49,7 @@ async fn empty_table_list_tells_a_player_without_a_seat_from_a_typo() {
     for (options, has_wallet) in [("player-1", true), ("Player-1", false), ("player-1 --currency eru", false)] {
         let hint = office.run(&format!("tables --include-closed --player {options}"), 0).err;
 
-        assert_eq!(hint.contains("has a wallet, but no seat"), has_wallet, "{options}: {hint}");
+        assert_eq!(hint.is_empty(), has_wallet, "{options}: {hint}");
         assert_eq!(hint.contains("spelling"), !has_wallet, "{options}: {hint}");
     }
 }
@@ -68,7 +70,38 @@ async fn session_report_for_a_period_says_that_it_counts_whole_sessions() {
     let all_time = office.run("report sessions p1", 0);
 
     assert_contains(&text.out, &[NOTE]);
-    assert_contains(&csv.err, &[NOTE]);
     assert!(!csv.out.contains(NOTE), "{}", csv.out);
     assert!(!all_time.out.contains(NOTE), "{}", all_time.out);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
+async fn correct_command_prints_advice_only_at_a_terminal() {
+    let db = TestDb::sqlite();
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    server.seat_three(Pokerstars, true).await;
+    server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    wait_for_reports(&mut server.client).await;
+    let office = OfficeCli(server.address());
+    let cases = [
+        ("hands --csv", "times and days are in Europe/Berlin"),
+        ("hands --player player-2", "if you expected rows"),
+        ("payments --day 2020-01-01", "if you expected rows"),
+        ("tables --player player-1", "has a wallet, but no seat"),
+        ("staff-records --subject ann", "the spelling of the subject"),
+        ("report books --from 2020-01-01 --csv", "unpaid prize pools"),
+        ("report books --day 2020-01-01", "had no chips in the period"),
+        ("report statement player-1 --day 2020-01-01", "had no chips in the period"),
+        ("report balances --at 2020-01-01", "a day means its start"),
+        ("report sessions player-2 --from 2020-01-01 --csv", "any hands outside the period"),
+        ("report suspicious --csv", "never a proof"),
+        ("report quick-losses --csv", "never a proof"),
+        ("export --format json --out - --from yesterday", "in UTC"),
+        ("openings", "no deck openings"),
+    ];
+
+    for (line, advice) in cases {
+        assert_eq!(office.run(line, 0).err, "", "{line}");
+        assert_contains(&run_at_terminal(&office.command(line)), &[advice]);
+    }
 }

@@ -98,7 +98,7 @@ async fn unbalanced_books_exit_with_code_1() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn suspicious_pairs_report_always_includes_its_caveat() {
+async fn suspicious_pairs_report_includes_its_caveat_in_text_and_json() {
     let office = start_mock(|(): ()| {
         let suspicion = pb::Suspicion {
             r#type: pb::SuspicionType::SoftPlay.into(),
@@ -125,7 +125,7 @@ async fn suspicious_pairs_report_always_includes_its_caveat() {
         let ended = office.run(&format!("report suspicious{format}"), 0);
         assert_contains(&ended.out, parts);
         assert_contains(&ended.err, &["not counted yet: 4", "cannot be read: 2"]);
-        assert_contains(&(ended.out + &ended.err), &["a reason to look, never a proof"]);
+        assert_eq!(ended.out.contains("a reason to look, never a proof"), format != " --csv", "{format}");
     }
 }
 

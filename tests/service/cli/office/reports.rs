@@ -55,7 +55,7 @@ async fn report_figures_match_the_hands_played() {
     assert_contains(&csv("books"), &[&format!("\n{deposits},0,{in_wallets},{},{rake},0,0\r\n", stacks[1])]);
     assert_eq!(office.json("report books --currency play")["deposits"], 0);
     let empty = office.run("report books --currency eru", 0);
-    assert_contains(&(empty.out + &empty.err), &["The books are empty", "never had a deposit"]);
+    assert_contains(&(empty.out + &empty.err), &["The books are empty", "The room uses the default currency"]);
 
     // A misspelt player or currency gets a hint.
     for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
@@ -108,7 +108,7 @@ async fn chip_dumping_is_visible_in_reports() {
         ("results --table Side", 2, &["no table is named"]),
         (&format!("results --table {TABLE} --currency play"), 2, &["the currency of the table"]),
         ("quick-losses", 0, &["lost 434 (54 small bets) in 14 hands", "player-2 got 100%", &hands[0].hand_id]),
-        ("quick-losses --csv", 0, &["\nplayer-1,player-2,", ",14,800,434,54.25,1.0,3.74", "never a proof"]),
+        ("quick-losses --csv", 0, &["\nplayer-1,player-2,", ",14,800,434,54.25,1.0,3.74"]),
         ("quick-losses --json", 0, &[r#""receiver_ids":["player-2"]"#]),
         ("quick-losses --from 2025-06-16", 0, &["No quick loss was found.", "are missed"]),
         ("quick-losses --currency play", 0, &["No quick loss was found."]),

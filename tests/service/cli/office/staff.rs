@@ -72,7 +72,7 @@ async fn suspensions_and_revocations_take_effect_and_are_listed() {
     assert_contains(&office.run(&list(""), 0).out, &["Europe/Berlin", "operator  lost phone"]);
     let header = "number,time,kind,subject,withdrawals,caller_name,reason,request_id\r\n";
     assert_contains(&office.run(&list(" --csv"), 0).out, &[header, "'=1+1"]);
-    assert_contains(&office.run(&list(" --subject Ann"), 0).err, &["spelling"]);
+    assert_contains(&office.run(&list(" --subject Ann"), 0).out, &["Nothing was found."]);
     server.stop().await;
 }
 

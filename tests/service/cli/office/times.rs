@@ -73,6 +73,4 @@ async fn system_time_zone_is_used_and_displayed() {
         assert_contains(&ended.out, &[zone]);
         assert_eq!(ended.err.contains("--time-zone"), warns, "{variable}");
     }
-
-    assert_contains(&office.run("hands --csv", 0).err, &["Europe/Berlin"]);
 }

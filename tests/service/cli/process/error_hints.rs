@@ -255,6 +255,4 @@ fn export_accepts_the_same_time_formats_as_lists() {
     ] {
         assert_eq!(!run_client(&format!("export --format json --out - {period}")).out.is_empty(), has_hand, "{period}");
     }
-
-    assert_contains(&run_client("export --format json --out - --from yesterday").err, &["in UTC"]);
 }

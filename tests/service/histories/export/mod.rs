@@ -263,9 +263,9 @@ async fn export_command_writes_each_format() {
     assert_eq!(std::fs::read_dir(folder.path()).expect("the folder").count(), HANDS);
     assert_eq!(export("phh", &out, &[]).code, Some(2), "no file is overwritten");
 
-    // The other currencies are not left out in silence.
-    for (options, warns) in [(&[][..], true), (&["--currency", "eur"], false), (&["--all-currencies"], false)] {
-        assert_eq!(export("csv", "-", options).err.contains("only the default currency"), warns, "{options:?}");
+    // The room has no other currency to warn of.
+    for options in [&[][..], &["--currency", "eur"], &["--all-currencies"]] {
+        assert!(!export("csv", "-", options).err.contains("only the default currency"), "{options:?}");
     }
 
     // A period may be empty, but must be valid.
