@@ -1,14 +1,16 @@
 """Tests the ranking, and director.py as a program."""
 
+import io
 import json
 import re
 import shutil
 import subprocess
 import sys
 import unittest
+from contextlib import redirect_stderr
 
 import razz.dealer.v1 as razz
-from razz.dealer.v1.client.directing import Places, bots, prizes, read_players
+from razz.dealer.v1.client.directing import Places, Terms, bots, prizes, read_players
 from tournament_room import CASH, EXAMPLES, Room, results
 
 # Who is killed when this many players are left. Two tables still play then, so the end is not near.
@@ -109,6 +111,30 @@ class Program(Room):
         state.write_text(state.read_text().replace("[50, 30, 20]", "[100]"))
         self.assertIn("REQUEST_ID_REUSED", self.run_to_end(*command, "--prizes=100", code=1))
         self.assertEqual(self.transfers(winner)[-2:], [(-25, ""), (125, "place 1")])
+
+    def test_a_mistake_in_the_levels_or_the_players_is_named_before_a_plan_is_saved(self) -> None:
+        self.open()
+        self.enter({"ann": "", "bob": ""})
+        self.dealer.deposit(player_id="poor", amount=99)
+        command = [sys.executable, "-B", EXAMPLES / "director.py", self.address, "cup", "--players=players"]
+
+        for players, levels, advice in [
+            ("ann\nbob\n", "1600,3200,6,400", "from 3200 to 6.*thousands separator.*write 6400"),
+            ("ann\nbob\n", "3200,break,6,400", "from 3200 to 6.*write 6400"),
+            ("ann,Ann\nbob,Bob\n", "40", "no wallet.*: ann,Ann bob,Bob\nFewer than two.*a space before any name"),
+            ("ann\nbbo\npoor\n", "40", "no wallet.*: bbo\nFewer than two"),
+        ]:
+            (self.folder / "players").write_text(players)
+            self.assertRegex(self.run_to_end(*command, f"--levels={levels}", code=1), advice)
+            self.assertFalse((self.folder / "cup.json").exists())
+        self.assertEqual(self.transfers("ann"), [(CASH, "")])
+
+    def test_a_bet_may_fall_where_no_thousands_separator_explains_it(self) -> None:
+        cases: list[tuple[list[int | None], bool]] = [([40, None, 40, 800], False), ([80, 40, 80], True)]
+        for levels, is_named in cases:
+            with redirect_stderr(io.StringIO()) as warning:
+                Terms(fee=1, chips=1, levels=levels, prizes=[100], seats=2).check_levels()
+            self.assertEqual("falls from" in warning.getvalue(), is_named, levels)
 
     def test_the_players_are_read_as_windows_saves_them(self) -> None:
         file, text = self.folder / "players", "zoe Zoë Lee\r\n\r\nbob\r\n"

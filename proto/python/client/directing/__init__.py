@@ -5,7 +5,7 @@ from .connection import Dealer, add_access_options, connect, expecting
 from .files import read_players, save
 from .guard import GuardedDealer, HandLostError
 from .hand_for_hand import HandForHand, end_own_pause
-from .payments import withdraw_with_seq
+from .payments import check_wallets, withdraw_with_seq
 from .places import Places, prizes
 from .records import Records
 from .staff import is_suspended, stop_in_outages
@@ -23,6 +23,7 @@ __all__ = [
     "WaitReport",
     "add_access_options",
     "bots",
+    "check_wallets",
     "connect",
     "end_own_pause",
     "expecting",

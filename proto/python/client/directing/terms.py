@@ -1,6 +1,7 @@
 """A tournament's fee, stacks, levels and prizes, and the command-line options that set them."""
 
 import argparse
+import sys
 from dataclasses import asdict, dataclass, fields
 
 MAX_CHIPS = 10**15
@@ -43,6 +44,21 @@ class Terms:
         """Raises ValueError if the total chips or the total fees would not fit in one wallet."""
         if max(self.fee, self.chips) * players > MAX_CHIPS:
             raise ValueError(f"With {players} players, --fee and --chips can be at most {MAX_CHIPS // players}")
+
+    def check_levels(self) -> None:
+        """Raises ValueError if a small bet falls as if a thousands separator had split it. Warns of any other fall."""
+        previous = 0
+        for bet, following in zip(self.levels, [*self.levels[1:], None], strict=True):
+            if bet is None:
+                continue
+
+            if bet < previous:
+                fall = f"In --levels, the small bet falls from {previous} to {bet}."
+                if bet < 1000 and following is not None and 100 <= following < 1000:
+                    raise ValueError(f"{fall} Is the comma in {bet},{following} a thousands separator? "
+                                     f"Then write {bet}{following}, because a comma begins the next level.")
+                print(f"{fall} Each comma begins a level, and is never a thousands separator.", file=sys.stderr)
+            previous = bet
 
 
 def whole(text: str, least: int = 1, most: int = 10**12) -> int:
