@@ -10,7 +10,7 @@ use razz_dealer::keyfile::load_or_create;
 use razz_dealer::pb;
 use razz_dealer::record::{ChainedRecord, HandRecord, Stream};
 use razz_dealer::world::World;
-use support::command::{Process, RunOutput, command, command_for, run, run_at_terminal};
+use support::command::{Process, RunOutput, command_for, run};
 use support::database::tamper;
 use support::test_dealer::{TestDb, TestDealer, sealing_key, settings};
 use support::wait::TIMEOUT;
@@ -61,19 +61,6 @@ impl StoppedDealer {
 const OPEN_DECK_ARGS: &[&str] = &["--open", "--reason", "complaint 17"];
 
 #[tokio::test(flavor = "multi_thread")]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
-async fn evidence_command_tells_a_user_at_a_terminal_how_to_verify_the_file() {
-    let stopped = StoppedDealer::new().await;
-    let hand = stopped.hand.id.to_string();
-    let out = stopped.path("public.json").display().to_string();
-
-    let text = run_at_terminal(&command(&["evidence", &hand, "--database", &stopped.db.url(), "--out", &out]));
-
-    let hint = format!("razz-dealer verify {out} --verifier-key");
-    assert!(text.contains(&hint) && text.contains(&signer().verifier().to_string()), "{text}");
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
     let stopped = StoppedDealer::new().await;
     // Create an ordinary file to learn the default permissions under the current umask.
@@ -92,7 +79,8 @@ async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
     for (name, options, cards, has_deck, expected_mode) in cases {
         let ended = stopped.run_evidence(name, options);
         assert_eq!((ended.code, ended.out.as_str()), (Some(0), ""), "{name}: {}", ended.err);
-        assert!(!ended.err.contains("verify") && !ended.err.contains("hidden cards"), "{name}: {}", ended.err);
+        let hint = format!("razz-dealer verify {} --verifier-key", stopped.path(name).display());
+        assert!(ended.err.contains(&hint) && ended.err.contains(&signer().verifier().to_string()), "{}", ended.err);
         let file = parse_and_check_evidence(&fs::read_to_string(stopped.path(name)).expect("the file"), &stopped.hand);
         assert_eq!(
             (as_list(&file["cards"]).len(), file["deck"].is_object(), mode(name)),

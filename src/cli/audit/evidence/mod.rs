@@ -18,7 +18,7 @@ use crate::cli::args::parse_hand;
 use crate::cli::args::{log_keys, parse_player};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
-use crate::cli::output::{advise, format_error_chain, warn};
+use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::engine::PlayerId;
 use crate::evidence::Signer;
@@ -131,19 +131,19 @@ async fn write_evidence(
 
     let file = if is_file { shell_quote_if_needed(&args.out) } else { "FILE".to_owned() };
     if response.confidential {
-        advise("the evidence contains hidden cards");
+        warn("the evidence contains hidden cards");
     }
     print_verify_hint(source, &file).await;
     Ok(())
 }
 
 async fn print_verify_hint(source: &mut HandSource, arguments: &str) {
-    advise(&format!("check it with: razz-dealer verify {arguments} --verifier-key KEY"));
-    advise("KEY is the verifier key that the house has published");
+    warn(&format!("check it with: razz-dealer verify {arguments} --verifier-key KEY"));
+    warn("KEY is the verifier key that the house has published");
     // Ignore errors: the evidence is already written, and the keys are only a hint.
     let latest = source.get_checkpoint(pb::GetCheckpointRequest::default()).await.unwrap_or_default();
     for key in latest.verifier_keys {
-        advise(&format!("the dealer reports its verifier key as {key}"));
+        warn(&format!("the dealer reports its verifier key as {key}"));
     }
 }
 
