@@ -15,7 +15,7 @@ This file has the settings, registration, seating, payments and recovery. The li
 - GuardedDealer, HandLostError, WaitReport: notice a restore while the director runs, and print what it waits for.
 - Records: what the dealer has of the tournament. It finds payments by the keys NAME-fee, NAME-refund and NAME-prize.
 - expecting: ignores a refusal with one of the given reasons.
-- Terms, read_players, save: the tournament's options, the file of players, and an atomic write.
+- Terms, read_players, check_wallets, save: the tournament's options, its players, who can pay, and an atomic write.
 - is_suspended, stop_in_outages, withdraw_with_seq: calls that also work with older dealers.
 - HandForHand, end_own_pause: deal the rounds, and share the pause with staff. Their keys begin with `hand-for-hand-`.
 - Places, prizes, bots: the ranking, each player's prize, and the players of the demo.
@@ -623,6 +623,7 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
     players = directing.bots.PLAYERS if args.demo else directing.read_players(args.players)
     terms = Terms.from_options(args)
     terms.check_totals(len(players))
+    terms.check_levels()
 
     # An older dealer ignores `currency`, and would book the starting chips as cash.
     if dealer.get_wallet(player_id="house", currency=args.name).wallet.currency != args.name:
@@ -643,6 +644,9 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
             print(f"{player} is suspended, and does not play")
         else:
             plan.entrants[player] = display_name
+
+    if not args.demo:
+        directing.check_wallets(dealer, plan.entrants, terms.fee)
     plan.save(args.state)
     return plan
 
