@@ -18,6 +18,8 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/tabs.js" => (SCRIPT, include_str!("assets/tabs.js")),
         "/assets/audit.js" => (SCRIPT, include_str!("assets/audit.js")),
         "/assets/awake.js" => (SCRIPT, include_str!("assets/awake.js")),
+        "/assets/clocks.js" => (SCRIPT, include_str!("assets/clocks.js")),
+        "/assets/fade.js" => (SCRIPT, include_str!("assets/fade.js")),
         "/assets/dom.js" => (SCRIPT, include_str!("assets/dom.js")),
         "/assets/filter.js" => (SCRIPT, include_str!("assets/filter.js")),
         "/assets/form.js" => (SCRIPT, include_str!("assets/form.js")),

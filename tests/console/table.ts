@@ -67,10 +67,7 @@ test("a hand explains its opening, each action, and its split pot, whatever happ
   assert.equal(await cards(ann, ".winner .counts"), "As 2s 4s 7s Ts Ah 2h 4h 7h Th");
   await room.script(tableId, ["?? ?? Qd", "?? ?? Qs", "?? ?? 5c", "?? ?? 5d"]);
   await shows(ann, ".why", /eve must open: Q♠.? is the highest up card, by its suit/);
-  await shows(ann, "#winners", result);
   await measure(ann, "next-hand", OTHERS);
-  await ann.reload();
-  await shows(ann, "#winners", result);
   await ann.goto(`/hands/${hand.handId}?step=999`);
   assert.equal(await cards(ann, `#frame ${seat(4)} .card`), "?? ?? 8d");
 });
@@ -84,7 +81,7 @@ test("eight players see two side pots and the common card", async () => {
   const isUnopened = (bets: bigint[]) => bets.every((bet) => bet < 20n);
   const dealt = await room.script(tableId, script, "Ac");
   await room.finish(dealt, ({ players }) => (isUnopened(players.map((it) => it.bet)) ? WILD : CALM));
-  await watch(ann, tableId);
+  await watchWithoutTime(ann, tableId);
   const pots = ["bob wins the main pot (240) with 5-4-3-2-A.", "cat wins side pot 1 (210) with 6-4-3-2-A."];
   await shows(ann, "#winners", `${pots.join(" ")} ann wins side pot 2 (624) with 7-4-3-2-A.`);
   assert.equal(await cards(ann, ".own .counts"), "2s 3s 4s 7s Ac");

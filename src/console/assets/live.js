@@ -1,7 +1,9 @@
 // Drives the live table: renders updates, runs the clocks, and submits the player's actions.
 
 import { checkAdvance, dropAdvance } from "./advance.js";
+import { countDown } from "./clocks.js";
 import { byId, here, post, stopwatch, stored } from "./dom.js";
+import { fadeThePast } from "./fade.js";
 import { withMotion } from "./motion.js";
 import { paced } from "./runout.js";
 import { SILENCE_MS } from "./stream.js";
@@ -23,8 +25,6 @@ const watch = { table, resume: isReload ? stored("sessionStorage", rewindKey) : 
 const offlineText = byId("offline").innerHTML;
 /** @type {Map<string, string>} */
 const drawn = new Map();
-/** The time elapsed since each clock was rendered. @type {WeakMap<Element, () => number>} */
-const clocks = new WeakMap();
 let silence = stopwatch();
 let click = new AbortController();
 let isSending = false;
@@ -52,6 +52,7 @@ function replace(id, html) {
     byId("refusal").textContent = "";
   } else if (id === "felt") withMotion(redraw);
   else redraw();
+  if (id === "felt" || id === "winners") fadeThePast();
   if (id === "terms") showChangedTerms();
   if (!focused) return;
   // Never move the focus to a new action button, because a late key press could place a bet.
@@ -134,18 +135,6 @@ function take(news) {
   showConnection(true);
 }
 
-function countDown() {
-  for (const clock of document.querySelectorAll("[data-ms]")) {
-    const since = clocks.get(clock) ?? stopwatch();
-    clocks.set(clock, since);
-    const left = Math.max(0, Math.floor((Number(clock.getAttribute("data-ms")) - since()) / 1000));
-    const parts = [Math.floor(left / 3600), Math.floor(left / 60) % 60, left % 60].slice(left < 3600 ? 1 : 0);
-    const text = parts.map((part, index) => String(part).padStart(index ? 2 : 1, "0")).join(":");
-    if (clock.textContent !== text) clock.textContent = text;
-    clock.classList.toggle("soon", left < 10);
-  }
-}
-
 /** @param {SubmitEvent} event */
 async function play(event) {
   if (!(event.target instanceof HTMLFormElement && event.target.action.endsWith("/play"))) return;
@@ -180,5 +169,6 @@ setInterval(() => {
   if (silence() > SILENCE_MS) reconnect();
 }, 250);
 countDown();
+fadeThePast();
 ask(watch);
 listen(take);

@@ -3,7 +3,7 @@
 import { byId } from "./dom.js";
 
 const TIMING = { duration: 250, easing: "ease-out" };
-const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
+export const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** Returns the cards and chips on the table, each under a key that is stable across redraws. */
 function pieces() {

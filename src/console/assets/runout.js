@@ -3,7 +3,6 @@
 
 /** @import { Change } from "./stream.js" */
 
-const STREET_MS = 700;
 const DEALING = '<span class="prompt">Dealing the last cards.</span>';
 
 /**
@@ -28,7 +27,7 @@ export function paced(replace, draw) {
   function show([table, ...later]) {
     if (!table) return finish();
     replace("felt", table);
-    timer = window.setTimeout(() => show(later), STREET_MS);
+    timer = window.setTimeout(() => show(later), held[0].streetMs);
   }
 
   return ({ regions: { actions, ...regions }, ...rest }) => {

@@ -10,7 +10,7 @@ import { readLines } from "./dom.js";
 /** @typedef {{ signIn: string, millisLeft?: number, seats: Record<string, Seat | null>, isListed: boolean }} Status */
 /**
  * @typedef {{ regions: Record<string, string>, events: string, resume: string, isFirst?: boolean, rewind?: string,
- *   hand?: number, runout?: string[] }} Change
+ *   hand?: number, runout?: string[], streetMs?: number }} Change
  */
 /** @typedef {Change | { trouble: string } | { end: string }} Update */
 /**

@@ -55,7 +55,7 @@ for (const type of ["pointerdown", "pointerup", "pointercancel", "contextmenu", 
 function ignoreAccident(event) {
   if (!(event.target instanceof Element)) return;
   // Ignore the second click of a double click, which could hit a button of the next turn.
-  const isRepeated = event.detail > 1 && event.target.closest("#bar form, #felt");
+  const isRepeated = event.detail > 1 && event.target.closest("#bar form, #felt, #own-seat");
   if (!isRepeated && !event.target.closest('[aria-disabled="true"]')) return;
   event.preventDefault();
   event.stopPropagation();

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::format::{self, number};
 use super::last_actions::LastActions;
-use super::{cards, rules};
+use super::{cards, chips, rules};
 use crate::engine::Street;
 use crate::pb::{self, Coded, HandPlayerStatus as Status, HandStatus};
 
@@ -23,6 +23,7 @@ pub fn render_table(
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let seat_count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
+    let time_to_act_ms = table.settings.as_ref().and_then(|settings| settings.time_to_act).map_or(0, format::millis);
 
     let mut seats = Vec::new();
     for number in 1..=8 {
@@ -38,7 +39,7 @@ pub fn render_table(
 
         let button = if number <= seat_count { button(number) } else { None };
         let is_away = seated.is_some_and(|seated| is_away(table, seated));
-        let seat = SeatView { number, seated, dealt, is_away, shows_id, is_live: true, button };
+        let seat = SeatView { number, seated, dealt, is_away, shows_id, is_live: true, time_to_act_ms, button };
         if seat.occupant_id_name_chips().is_some() || seat.button.is_some() {
             seats.push(seat);
         }
@@ -106,6 +107,7 @@ struct SeatView<'a> {
     shows_id: bool,
     /// Whether the table is live. A live table hides folded cards, because players must remember them.
     is_live: bool,
+    time_to_act_ms: i64,
     button: Option<Markup>,
 }
 
@@ -145,7 +147,7 @@ fn render_felt(
     let positions = POSITIONS[seats.len()].chars().cycle().skip(seats.len() - bottom.unwrap_or(0));
 
     html! {
-        div.felt data-hand=[hand.map(|hand| hand.hand_number)] {
+        div.felt data-hand=[hand.map(|hand| hand.hand_number)] data-street=[hand.map(|hand| hand.street)] {
             div.middle { (middle) }
             @for (at, position) in seats.iter().zip(positions) {
                 div class={ "spot at" (position) } data-seat=(at.number) { (render_seat(at, hand, actions, own)) }
@@ -168,7 +170,7 @@ fn render_table_centre(hand: &pb::Hand, own: &str) -> Markup {
     html! {
         p { "Hand " (hand.hand_number) " · " (stage) }
         @if hand.status() == HandStatus::Voided { p { "All chips went back" } } @else {
-            p.pot { "Pot " b { (number(hand.total_pot)) } }
+            p.pot { (chips::pile(hand.total_pot, small_bet(hand))) "Pot " b { (number(hand.total_pot)) } }
             @if hand.pots.len() > 1 {
                 ul { @for (index, pot) in hand.pots.iter().enumerate() {
                     li { (format::pot_name(index, hand.pots.len())) ": " (number(pot.amount)) }
@@ -181,8 +183,12 @@ fn render_table_centre(hand: &pb::Hand, own: &str) -> Markup {
     }
 }
 
+fn small_bet(hand: &pb::Hand) -> i64 {
+    hand.stakes.unwrap_or_default().small_bet
+}
+
 fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &str) -> Markup {
-    let Some((id, name, chips)) = seat.occupant_id_name_chips() else {
+    let Some((id, name, stack)) = seat.occupant_id_name_chips() else {
         return seat.button.clone().unwrap_or_default();
     };
 
@@ -191,7 +197,8 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
     let hand_status = hand.map(pb::Hand::status).unwrap_or_default();
     let is_playing = hand_status == HandStatus::Playing;
     // The table's count includes chips that were added for the next hand.
-    let chips = seat.dealt.filter(|_| is_playing).map_or(chips, |dealt| dealt.stack);
+    let stack = seat.dealt.filter(|_| is_playing).map_or(stack, |dealt| dealt.stack);
+    let small_bet = hand.map_or(0, small_bet);
 
     let low_ranks = seat.dealt.and_then(cards::low_ranks).unwrap_or_default();
     let status_label = seat.status_label(is_playing, &low_ranks);
@@ -205,15 +212,15 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
                 div {
                     span.name title={ "Seat " (seat.number) ": " (id) } { (format::name(name, id)) }
                     @if seat.shows_id && format::is_alias(name, id) { span.id { (format::text(id)) } }
-                    span.stack { @if seat.is_live && seat.seated.is_none() { "Left" } @else { (number(chips)) } }
+                    span.stack { @if seat.is_live && seat.seated.is_none() { "Left" } @else { (number(stack)) } }
                 }
                 div {
                     @if status_label.is_empty() { span.state.number { "Seat " (seat.number) } }
                     @else { span.state { (status_label) } }
-                    @if let Some(turn) = turn { span.acts { span { "To act" } (turn_timer(turn)) } }
+                    @if let Some(turn) = turn { span.acts { span { "To act" } (turn_timer(turn, seat.time_to_act_ms)) } }
                     @if must_cut { span.acts { "To cut" } }
-                    @if won > 0 { span.wager.won { "Wins " (number(won)) } }
-                    @else if let Some(dealt) = dealt_unless_voided { (actions.label(dealt, is_playing)) }
+                    @if won > 0 { span.wager.won { (chips::pile(won, small_bet)) "Wins " (number(won)) } }
+                    @else if let Some(dealt) = dealt_unless_voided { (actions.label(dealt, is_playing, small_bet)) }
                 }
             }
             @if let Some(cards) = render_visible_cards(seat, hand) { (cards) } @else { div.cards {} }
@@ -230,9 +237,12 @@ fn render_visible_cards(seat: &SeatView<'_>, hand: Option<&pb::Hand>) -> Option<
     Some(cards::render_hand(dealt, &hand?.common_card))
 }
 
-fn turn_timer(turn: &pb::Turn) -> Markup {
+/// Renders the time left as text, and as a bar that `clocks.js` drains. The deadline identifies the turn.
+fn turn_timer(turn: &pb::Turn, time_to_act_ms: i64) -> Markup {
     let Some(left) = turn.time_left else { return html! {} };
-    html! { " " (countdown(left.seconds * 1000 + i64::from(left.nanos / 1_000_000))) }
+    let full_ms = time_to_act_ms + turn.time_bank.map_or(0, format::millis);
+
+    html! { " " (countdown(format::millis(left))) span.drain data-full-ms=(full_ms) data-turn=[turn.deadline] {} }
 }
 
 /// Renders a countdown. The browser's clock may be wrong, so the page's script gets the remaining time (`data-ms`)

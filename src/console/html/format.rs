@@ -97,6 +97,10 @@ pub fn table_name(id: &str, settings: Option<&pb::TableSettings>) -> String {
     name.unwrap_or_else(|| format!("Table {}", id.get(28..).unwrap_or(id)))
 }
 
+pub fn millis(duration: prost_types::Duration) -> i64 {
+    duration.seconds * 1000 + i64::from(duration.nanos / 1_000_000)
+}
+
 pub fn pot_name(index: usize, pots: usize) -> String {
     match (index, pots) {
         (_, 1) => "Pot".to_owned(),

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
+use super::chips;
 use super::format::{self, number};
 use crate::pb::{self, ActionType, GameEventType as Type};
 
 #[derive(Default)]
 pub struct LastActions {
     by_seat: BTreeMap<i32, pb::LegalAction>,
-    /// Whether the betting round has ended. The round's actions then stay visible until the next player acts, because
-    /// the last of them arrives in the same update as the next street.
+    /// Whether the betting round has ended. The round's actions then stay until the next player acts, because the last
+    /// of them arrives in the same update as the next street. At a live table, `fade.js` hides them sooner.
     is_round_over: bool,
 }
 
@@ -41,30 +42,31 @@ impl LastActions {
     }
 
     /// Renders the player's last action. If it is unknown, shows only the amount of the bet.
-    pub fn label(&self, player: &pb::HandPlayer, is_playing: bool) -> Markup {
+    pub fn label(&self, player: &pb::HandPlayer, is_playing: bool, small_bet: i64) -> Markup {
         // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };
+        let pile = chips::pile(bet, small_bet);
         let last = self.by_seat.get(&player.seat);
 
         let is_tracked = !self.is_round_over
             && last.is_some_and(|last| last.action() == player.last_action() && last.total_bet == bet);
         if player.last_action.is_some() && !is_tracked {
-            return render_without_event(player.last_action(), bet);
+            return render_without_event(player.last_action(), bet, &pile);
         }
 
         match last.filter(|last| last.action() != ActionType::Fold) {
             Some(last) if self.is_round_over && bet == 0 => {
                 html! { span.wager.earlier { (describe_in_past_tense(last)) } }
             }
-            Some(last) if last.total_bet == bet => render_wager(last.action(), bet, &format::action_label(last)),
+            Some(last) if last.total_bet == bet => render_wager(last.action(), bet, &pile, &format::action_label(last)),
             _ => {
-                html! { @if bet > 0 { span.wager.bet data-bet=(bet) { "In for " (number(bet)) } } }
+                html! { @if bet > 0 { span.wager.bet data-bet=(bet) { (pile) "In for " (number(bet)) } } }
             }
         }
     }
 }
 
-fn render_without_event(action: ActionType, bet: i64) -> Markup {
+fn render_without_event(action: ActionType, bet: i64, pile: &Markup) -> Markup {
     let label = match action {
         ActionType::Fold if bet == 0 => return html! {},
         ActionType::Fold => format!("In for {}", number(bet)),
@@ -73,11 +75,11 @@ fn render_without_event(action: ActionType, bet: i64) -> Markup {
             format::action_label(&pb::LegalAction { action: action.into(), chips: bet, total_bet: bet, all_in: false })
         }
     };
-    render_wager(action, bet, &label)
+    render_wager(action, bet, pile, &label)
 }
 
-fn render_wager(action: ActionType, bet: i64, label: &str) -> Markup {
-    html! { span.wager.bet[bet > 0].raises[format::increases_wager(action)] data-bet=(bet) { (label) } }
+fn render_wager(action: ActionType, bet: i64, pile: &Markup, label: &str) -> Markup {
+    html! { span.wager.bet[bet > 0].raises[format::increases_wager(action)] data-bet=(bet) { (pile) (label) } }
 }
 
 fn describe_in_past_tense(action: &pb::LegalAction) -> String {

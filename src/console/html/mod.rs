@@ -4,6 +4,7 @@
 pub(super) mod alerts;
 pub(super) mod cards;
 pub(super) mod charts;
+mod chips;
 pub(super) mod errors;
 pub(super) mod felt;
 pub(super) mod format;

@@ -9,9 +9,11 @@ use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 /// Renders the outcome of a hand, or nothing while the hand is being played.
 pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
     html! {
-        @if hand.status() == HandStatus::Voided { p { "Hand " (hand.hand_number) " was voided. All chips went back." } }
+        @if hand.status() == HandStatus::Voided {
+            p data-result=(hand.hand_number) { "Hand " (hand.hand_number) " was voided. All chips went back." }
+        }
         @if matches!(hand.status(), HandStatus::PlayedOut | HandStatus::Settled) {
-            p {
+            p data-result=(hand.hand_number) {
                 span.muted { "Hand " (hand.hand_number) ":" }
                 @for index in 0..hand.pots.len() { " " (describe_pot(hand, index, shows_id)) }
                 @if hand.rake > 0 { " " span.muted.nowrap { "House fee (rake): " (number(hand.rake)) "." } }

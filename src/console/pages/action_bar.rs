@@ -12,7 +12,13 @@ use crate::console::html::{felt, links, rules};
 use crate::console::http::url;
 use crate::pb::{self, ActionType};
 
-pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings, offer: Option<&Offer>) -> Markup {
+pub fn render(
+    page: &PageContext,
+    table: &pb::Table,
+    settings: &pb::TableSettings,
+    offer: Option<&Offer>,
+    other_table: Option<&pb::TableSummary>,
+) -> Markup {
     let own = own_seat(page, table);
     let hand = hand_in_progress(table);
     if let Some(hand) = hand
@@ -31,7 +37,7 @@ pub fn render(page: &PageContext, table: &pb::Table, settings: &pb::TableSetting
         return pre_action_buttons(table, hand, dealt);
     }
 
-    play::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer))
+    play::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer, other_table))
 }
 
 /// Renders the bar's content for a visitor who has no action to choose in a hand.
@@ -40,6 +46,7 @@ fn status_and_table_buttons(
     table: &pb::Table,
     settings: &pb::TableSettings,
     offer: Option<&Offer>,
+    other_table: Option<&pb::TableSummary>,
 ) -> Markup {
     let own = own_seat(page, table);
     // A player without chips is offered a buy-in instead of "Sit in", even one that they cannot afford.
@@ -59,11 +66,21 @@ fn status_and_table_buttons(
     let hand = hand_in_progress(table);
     let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
 
+    // A visitor who cannot sit down here has probably been moved.
+    let moved_to = other_table.filter(|_| !is_open(table) || table.level.is_some());
+
     html! {
-        span.prompt.urgent[may_sit_in || advice.is_some()] {
-            @if let Some(advice) = advice { (advice) } @else { (status_text(page, table, settings)) }
+        span.prompt.urgent[may_sit_in || advice.is_some() || moved_to.is_some()] {
+            @if let Some(advice) = advice { (advice) }
+            @else if let Some(other) = other_table {
+                @let name = format::table_name(&other.table_id, other.settings.as_ref());
+                "You have a seat at " (links::table(page, &other.table_id, &name)) "."
+            } @else { (status_text(page, table, settings)) }
         }
         div.moves {
+            @if let Some(other) = moved_to {
+                a.button.primary href={ "/tables/" (other.table_id) } { "Go to your table" }
+            }
             @if may_sit_in { button.primary name="move" value="sit-in" { (sit_in_label(table)) } }
             @if let Some(offer) = shown_offer {
                 (offer.button())
@@ -75,7 +92,7 @@ fn status_and_table_buttons(
             }
             @if !is_open(table) && hand.is_none() && !page.player().is_empty() {
                 @let account = url("/player", &[("id", page.player()), ("currency", &settings.currency)]);
-                a.button.primary href=(account) { "Your results" }
+                a.button.primary[moved_to.is_none()] href=(account) { "Your results" }
             }
             @if is_deal_due && page.may_call("Deal") && settings.deal_after.is_none() {
                 (hidden_input("hand_number", &table.next_hand_number.to_string()))

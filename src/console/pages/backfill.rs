@@ -29,15 +29,6 @@ pub async fn fetch_events(page: &PageContext, table: &pb::Table) -> Option<Vec<p
     is_same.then(|| history.events.split_off(history.events.len().saturating_sub(MAX_EVENTS)))
 }
 
-/// Returns the hand before the table's current one, if the visitor may list it.
-pub async fn fetch_previous_hand(page: &PageContext, table: &pb::Table) -> Option<pb::Hand> {
-    let current = table.hand.as_ref().filter(|hand| hand.hand_number > 1 && !is_delayed(page, table))?;
-    let filter = Some(pb::HandFilter { table_id: table.table_id.clone(), ..Default::default() });
-    let list = call!(page, histories.list_hands(pb::ListHandsRequest { filter, page_size: 3, ..Default::default() }));
-    let previous = list.ok()?.hands.into_iter().find(|hand| hand.hand_number == current.hand_number - 1)?;
-    fetch_hand(page, previous.hand_id).await
-}
-
 pub async fn fetch_hand(page: &PageContext, hand_id: String) -> Option<pb::Hand> {
     call!(page, dealer.get_hand(pb::GetHandRequest { hand_id, as_player: page.impersonated_player_id() })).ok()?.hand
 }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::buy_in::{self, Funds, OfferKind};
-use super::{action_bar, backfill, play, staff, table_heading};
+use super::{action_bar, backfill, own_seats, play, staff, table_heading};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::{PageContext, with_timeout};
 use crate::console::html::format;
@@ -23,13 +23,12 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
 
-    let [(_, mut outcome), other_regions @ ..] =
-        render_regions(page, &table, &LastActions::from_events(&events), &funds);
-    // While the latest hand has no outcome to show, show that of the previous hand.
-    if outcome.0.is_empty() {
-        outcome = render_outcome(&table, backfill::fetch_previous_hand(page, &table).await.as_ref());
-    }
-    let [title, felt, actions, last_hand_link, seats, terms] =
+    let is_seated = own_seat(page, &table).is_some();
+    let own_tables = if is_seated { Vec::new() } else { own_seats::list_tables(page).await.unwrap_or_default() };
+
+    let [(_, outcome), other_regions @ ..] =
+        render_regions(page, &table, &LastActions::from_events(&events), &funds, &own_tables);
+    let [title, felt, own_buttons, actions, last_hand_link, seats, terms] =
         other_regions.map(|(id, content)| html! { div id=(id) { (content) } });
 
     let content = html! {
@@ -45,6 +44,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
                 (rules::how_to_play())
                 (felt)
                 div id="winners" role="status" aria-label="Last result" tabindex="0" { (outcome) }
+                (own_buttons)
                 div.bar id="bar" tabindex="-1" aria-live="polite" {
                     p.error id="offline" hidden { "No connection to the dealer. Trying again." }
                     p.error id="refusal" {}
@@ -84,14 +84,17 @@ pub fn render_regions(
     table: &pb::Table,
     actions: &LastActions,
     funds: &Funds,
-) -> [(&'static str, Markup); 7] {
+    own_tables: &[pb::TableSummary],
+) -> [(&'static str, Markup); 8] {
     let settings = &table.settings.clone().unwrap_or_default();
     let offer = funds.current_offer(page, table);
+    let other_table = own_seats::other_table(page, table, own_tables);
     [
         ("winners", render_outcome(table, table.hand.as_ref())),
         ("title", render_title(page, table, settings)),
         ("felt", render_felt(page, table, actions, funds)),
-        ("actions", action_bar::render(page, table, settings, offer.as_ref())),
+        ("own-seat", own_seats::render_buttons(page, table)),
+        ("actions", action_bar::render(page, table, settings, offer.as_ref(), other_table)),
         ("last", action_bar::last_hand_link(page, table)),
         ("seats", render_seats(page, table, settings)),
         ("terms", render_terms(table, settings)),
@@ -204,23 +207,18 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         let is_own = player.player_id == page.player();
         let buttons = html! {
             div.buttons {
-                @if is_own && !player.sitting_out {
-                    (play::render_action_form(page, table, &html! { button name="move" value="sit-out" { "Sit out" } }))
-                } @else if is_own && action_bar::has_live_cards(table, player) && !felt::is_away(table, player) {
-                    @let next_stakes = table_heading::changed_stakes(table);
+                @let next_stakes = table_heading::changed_stakes(table);
+                @if is_own && own_seats::plays_last_hand(table, player) && next_stakes.is_some() {
                     @let sit_in = html! {
-                        button name="move" value="sit-in" {
-                            "Play the next hand"
-                            @if next_stakes.is_some() { " at " (format::stakes(next_stakes)) }
-                        }
+                        button name="move" value="sit-in" { "Play the next hand at " (format::stakes(next_stakes)) }
                     };
                     (play::render_action_form(page, table, &sit_in))
                 }
                 @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
                     (links::form_button(page, "AddChips", "add-chips", "Add chips", &values))
                 }
-                @if page.may_see_player(&player.player_id) && (!player.leaving || page.may_call("Act")) {
-                    (links::form_button(page, "LeaveSeat", "remove", if is_own { "Leave" } else { "Remove" }, &values))
+                @if !is_own && page.may_see_player(&player.player_id) && (!player.leaving || page.may_call("Act")) {
+                    (links::form_button(page, "LeaveSeat", "remove", "Remove", &values))
                 }
             }
         };

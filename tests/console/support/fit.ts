@@ -15,7 +15,7 @@ const WINDOWS = {
   phonesLessTheirBrowsersBars: [[360, 560], [375, 553], [360, 639], [640, 280], [844, 300], [640, 331]],
   tablets: [[768, 950], [1024, 690]],
   laptops: [[1280, 600], [1366, 657], [1440, 790]],
-  desktops: [[1920, 950]],
+  desktops: [[1920, 950], [1920, 1080], [2560, 1300]],
   smallest: [[700, 501], [701, 501], [701, 590], [701, 781], [701, 901], [1051, 501]],
 };
 
@@ -26,26 +26,33 @@ function faultsOfLayout(): string[] {
   const faults: string[] = [];
   const check = (selector: string, fault: string, isGood: (box: DOMRect, element: Element) => boolean) => {
     for (const element of document.querySelectorAll(selector)) {
+      if (getComputedStyle(element).visibility === "hidden") continue;
       if (isGood(element.getBoundingClientRect(), element)) continue;
       faults.push(`${element.className} "${element.textContent?.slice(0, 20)}" ${fault}`);
     }
   };
   const reaches = (one: DOMRect, other: DOMRect) => one.right > other.left + 1 && one.bottom > other.top + 1;
   const overlap = (one: DOMRect, other: DOMRect) => reaches(one, other) && reaches(other, one);
-  const blocks = "nav, h1, .level, .plate, .cards, .free, .middle > *, #winners, .moves > :not(input), .controls";
+  const buttons = ".moves > :not(input), #own-seat :is(button, a)";
+  const blocks = `h1, .level, .plate, .cards, .free, .middle > *, #winners, ${buttons}, .controls`;
   const onFelt = ".felt :is(.card, .name, .id, .stack, .wager, .acts, .pot, .why)";
   // The long menu of staff scrolls sideways.
   const menu = "nav:not(:has(> :nth-child(7))) a, nav a:first-child";
-  const game = `.level, #how-to-play summary, ${onFelt}, .moves > :not(input), #caption, .controls > *`;
+  const game = `.level, #how-to-play summary, ${onFelt}, ${buttons}, #caption, .controls > *`;
   // In the lowest windows, the menu follows the game.
   const needed = innerHeight > 330 ? `${menu}, ${game}` : game;
   check("html", "scrolls", (_, it) => scrollY === 0 && it.scrollWidth <= innerWidth);
   check(needed, "is outside", (it) => it.x >= 0 && it.y >= 0 && it.right <= innerWidth && it.bottom <= innerHeight);
+  check("#winners", "is outside", (it) => it.x >= 0 && it.right <= innerWidth);
   check(needed, "is covered", ({ x, y, width, height }, it) =>
     [0.2, 0.5, 0.8].every((part) => it.contains(document.elementFromPoint(x + width * part, y + height * part))),
   );
   const boxes = [...document.querySelectorAll(blocks)].map((it) => it.getBoundingClientRect());
   check(blocks, "overlaps", (box) => boxes.filter((other) => overlap(box, other)).length <= 1);
+  // The buttons of the visitor's seat can lie on the menu's border, but nothing may lie on its links.
+  check("nav", "overlaps", ({ x, y, height }, it) =>
+    boxes.every((other) => !overlap(new DOMRect(x, y, it.clientWidth, height), other)),
+  );
   check(".plate > div, .moves > :not(input)", "overflows", (_, it) => it.scrollWidth <= it.clientWidth + 1);
   // Eight seats fit into a low upright window only with smaller cards.
   const [minWidth, minFont] = innerWidth < 560 && innerHeight < 640 ? [21, 12.5] : [26, 15];
@@ -53,6 +60,11 @@ function faultsOfLayout(): string[] {
   const large = "#felt .card, .acts [role=timer]";
   check(large, "has small print", (_, it) => Number.parseFloat(getComputedStyle(it).fontSize) >= minFont);
   check(".moves > :not(input), button.free", "is small", (box) => box.width >= 44 && box.height >= 44);
+  check("#own-seat :is(button, a)", "is small", (box) => box.width >= 44 && box.height >= 24);
+  if (innerWidth >= 1280 && innerHeight >= 780) {
+    check("#felt .felt", "is small", (box) => box.width * box.height >= 0.4 * innerWidth * innerHeight);
+    check("#felt .own .card", "is small", (box) => box.width >= innerHeight / 20);
+  }
   return faults;
 }
 

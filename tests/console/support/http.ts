@@ -9,7 +9,7 @@ import { defer, eventually, PATIENCE_MS } from "./process.js";
 
 export type Values = Record<string, string>;
 export type Answer = { status: number; headers: IncomingHttpHeaders; body: string };
-export type Update = { regions: Values; events: string; resume: string };
+export type Update = { regions: Values; events: string; resume: string; runout?: string[]; streetMs?: number };
 
 export const FILES = ["evidence.json", "hand.phhs", "hand.txt", "hand.jsonl", "hand.csv"];
 

@@ -41,6 +41,8 @@ export async function inspect(tab: Tab, name: string): Promise<void> {
     const path = join(SCREENSHOTS, `${name}-${width}-${colorScheme}.png`);
     await tab.screenshot({ path, fullPage: true, caret: "initial" });
   };
+  // Text that is still fading has too little contrast.
+  await tab.emulateMedia({ reducedMotion: "reduce" });
   const bytes = await tab.evaluate(loadedBytes);
   if (bytes === 0 || bytes > MAX_BYTES) faults.push(`it loads ${bytes} bytes`);
   await tab.evaluate(`if (!window.axe) { ${axe.source} }`);
@@ -54,5 +56,6 @@ export async function inspect(tab: Tab, name: string): Promise<void> {
   // Only these rules depend on the width or the colours.
   const runOnly = ["color-contrast", "link-in-text-block", "scrollable-region-focusable"];
   faults.push(...(await tab.evaluate(violations, { runOnly })));
+  await tab.emulateMedia({ reducedMotion: null });
   tab.faults.push(...new Set(faults.map((fault) => `${name}: ${fault}`)));
 }

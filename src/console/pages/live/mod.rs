@@ -34,9 +34,10 @@ pub async fn stream_table(page: &Arc<PageContext>, id: &str) -> PageResult {
     let updates = unfold(Some((Arc::clone(page), stream, SentState::default())), |state| async {
         let (page, mut stream, mut sent) = state?;
         match stream.try_next().await {
-            Ok(message) => {
-                Some((encode_sse_event(&build_update(&page, message?, &mut sent).await), Some((page, stream, sent))))
-            }
+            Ok(message) => Some((
+                encode_sse_event(&build_update(&page, message?, &mut sent, &[]).await),
+                Some((page, stream, sent)),
+            )),
             // The resume token is unusable, so clear the client's copy.
             Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotFound) => {
                 Some((encode_sse_event(&empty_update("")), None))
@@ -107,7 +108,12 @@ impl SentState {
     }
 }
 
-async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, sent: &mut SentState) -> Value {
+async fn build_update(
+    page: &PageContext,
+    mut message: pb::WatchTableResponse,
+    sent: &mut SentState,
+    own_tables: &[pb::TableSummary],
+) -> Value {
     let table = message.table.unwrap_or_default();
     sent.funds.refresh_amounts(page, &table).await;
 
@@ -122,8 +128,9 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
         .into_iter()
         .map(|snapshot| render_felt(page, &snapshot, &sent.actions, &sent.funds).0)
         .collect();
+    let street_ms = runout::millis_per_street(&table, runout.len());
 
-    let mut regions = render_regions(page, &table, &sent.actions, &sent.funds);
+    let mut regions = render_regions(page, &table, &sent.actions, &sent.funds, own_tables);
 
     // If these events end the previous hand, fetch that hand to show its winners, because the table no longer has it.
     let [(_, winners), ..] = &mut regions;
@@ -139,7 +146,9 @@ async fn build_update(page: &PageContext, mut message: pb::WatchTableResponse, s
 
     let hand = table.hand.map(|hand| hand.hand_number);
     let resume = message.resume_token;
-    json!({ "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout })
+    json!({
+        "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout, "streetMs": street_ms,
+    })
 }
 
 /// Returns whether `events` end the hand before the table's own, which is number `next_hand_number - 1`.

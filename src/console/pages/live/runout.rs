@@ -1,10 +1,20 @@
 //! Animates an all-in runout. The dealer deals all remaining streets at once, and the page shows them one by one.
 
-use crate::console::html::felt;
+use crate::console::html::{felt, format};
 use crate::pb::{self, GameEventType as Type, HandPlayerStatus as Status};
 
 const THIRD: i32 = pb::Street::Third as i32;
 const SEVENTH: i32 = pb::Street::Seventh as i32;
+const MAX_STREET_MS: i64 = 700;
+
+/// Returns how long to show each of `count` snapshots. Together they take at most half of the pause before the next
+/// deal, so that the showdown is visible for the other half.
+pub fn millis_per_street(table: &pb::Table, count: usize) -> i64 {
+    let Some(pause) = table.settings.as_ref().and_then(|settings| settings.deal_after) else { return MAX_STREET_MS };
+    let count = i64::try_from(count.max(1)).unwrap_or(i64::MAX);
+
+    (format::millis(pause) / 2 / count).min(MAX_STREET_MS)
+}
 
 /// Returns a snapshot of the table before each street that was dealt after the last bet in `events`, if the hand has
 /// reached a showdown. The snapshots reveal no card that `table` does not.

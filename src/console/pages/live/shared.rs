@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
 use serde_json::{Value, json};
+use tokio::sync::watch;
 use tokio::time::sleep;
 use tokio_stream::StreamMap;
 
@@ -19,6 +20,7 @@ use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::alerts;
 use crate::console::http::{self, PageResult};
+use crate::console::pages::own_seats;
 use crate::pb;
 
 const MAX_PAGES: usize = 32;
@@ -27,6 +29,9 @@ const MAX_PAGES: usize = 32;
 const MAX_STREAMS: usize = 16;
 /// The interval between heartbeats. `stream.js` gives up after 10 seconds of silence.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
+/// The pauses between the first listings after the player has lost a seat. A director moves a player in two calls, so
+/// the new seat follows shortly.
+const PAUSES_AFTER_LEAVING_MS: &[u64] = &[0, 100, 200, 400, 800, 1600];
 
 struct SharedStream {
     context: Arc<PageContext>,
@@ -36,7 +41,8 @@ struct SharedStream {
     seats: BTreeMap<String, Value>,
     /// Whether the player's tables have been listed. Until then, `seats` may be incomplete.
     is_listed: bool,
-    table_lists: BoxStream<'static, PageResult<Vec<String>>>,
+    table_lists: BoxStream<'static, PageResult<Vec<pb::TableSummary>>>,
+    own_tables: watch::Sender<Vec<pb::TableSummary>>,
     /// Reports at each heartbeat whether the dealer still responds to this visitor.
     heartbeats: BoxStream<'static, bool>,
 }
@@ -46,6 +52,7 @@ struct SharedStream {
 pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
     context.require_permission("WatchTable")?;
 
+    let own_tables = watch::Sender::new(Vec::new());
     let mut watchers = StreamMap::new();
     let mut seats = BTreeMap::new();
     for (_, value) in context.params.pairs().into_iter().filter(|(name, _)| *name == "watch") {
@@ -55,16 +62,24 @@ pub fn open_stream(context: &Arc<PageContext>) -> PageResult {
             return Err(Problem::new(ProblemKind::Refused, why));
         };
         let page_context = context.clone_for_path(page.to_owned(), format!("/tables/{table}"))?;
-        watchers.insert((table.to_owned(), page.to_owned()), watcher::watch_table(page_context, table, Some(resume)));
+        let updates = watcher::watch_table(page_context, table, Some(resume), own_tables.subscribe());
+        watchers.insert((table.to_owned(), page.to_owned()), updates);
         seats.insert(table.to_owned(), Value::Null);
     }
 
-    let heartbeats = poll_periodically(context, HEARTBEAT_INTERVAL, |context| async move {
+    let heartbeats = poll_periodically(context, &[], |context| async move {
         call!(context, server.get_server_info(pb::GetServerInfoRequest::default())).is_ok()
     });
-    let table_lists = poll_periodically(context, Duration::ZERO, list_player_tables);
-    let shared =
-        SharedStream { context: Arc::clone(context), watchers, seats, is_listed: false, table_lists, heartbeats };
+    let table_lists = poll_periodically(context, &[0], list_player_tables);
+    let shared = SharedStream {
+        context: Arc::clone(context),
+        watchers,
+        seats,
+        is_listed: false,
+        table_lists,
+        own_tables,
+        heartbeats,
+    };
 
     // Send the status first, so that each page can check which sign-in the stream belongs to.
     let first = tokio_stream::once(shared.status_event());
@@ -77,29 +92,24 @@ fn parse_watch_param(watch: &str) -> Option<[&str; 3]> {
     parts[..2].iter().all(|id| uuid::Uuid::try_parse(id).is_ok()).then_some(parts)
 }
 
-/// Returns a stream that runs `call` after the delay `first`, and then once per heartbeat interval.
+/// Returns a stream that runs `call` after each of the first pauses, and then once per heartbeat interval.
 fn poll_periodically<F>(
     page: &Arc<PageContext>,
-    first: Duration,
+    first_pauses_ms: &'static [u64],
     call: fn(Arc<PageContext>) -> F,
 ) -> BoxStream<'static, F::Output>
 where
     F: Future + Send + 'static,
 {
-    let results = unfold((Arc::clone(page), first), move |(page, pause)| async move {
-        sleep(pause).await;
-        Some((call(Arc::clone(&page)).await, (page, HEARTBEAT_INTERVAL)))
+    let results = unfold((Arc::clone(page), 0_usize), move |(page, count)| async move {
+        sleep(first_pauses_ms.get(count).copied().map_or(HEARTBEAT_INTERVAL, Duration::from_millis)).await;
+        Some((call(Arc::clone(&page)).await, (page, count + 1)))
     });
     results.boxed()
 }
 
-async fn list_player_tables(page: Arc<PageContext>) -> PageResult<Vec<String>> {
-    if page.player().is_empty() {
-        return Ok(Vec::new());
-    }
-    let player_id = page.player().to_owned();
-    let request = pb::ListTablesRequest { player_id, all_currencies: true, ..Default::default() };
-    Ok(call!(page, tables.list_tables(request))?.tables.into_iter().map(|table| table.table_id).collect())
+async fn list_player_tables(page: Arc<PageContext>) -> PageResult<Vec<pb::TableSummary>> {
+    own_seats::list_tables(&page).await
 }
 
 impl SharedStream {
@@ -115,12 +125,20 @@ impl SharedStream {
                 listing = self.table_lists.next() => {
                     // Ignore a failed listing, because the existing table streams can continue without it.
                     if let Ok(tables) = listing? {
-                        self.sync_watched_tables(&tables);
+                        let ids: Vec<String> = tables.iter().map(|table| table.table_id.clone()).collect();
+                        self.sync_watched_tables(&ids);
+                        if *self.own_tables.borrow() != tables {
+                            self.own_tables.send_replace(tables);
+                        }
                     }
                 }
                 Some(((table, page), live_update)) = self.watchers.next() => {
                     // The only other update is `SignedOut`.
-                    let LiveUpdate::Table { seat, update } = live_update else { return None };
+                    let LiveUpdate::Table { seat, update, has_left } = live_update else { return None };
+                    if has_left {
+                        self.table_lists =
+                            poll_periodically(&self.context, PAUSES_AFTER_LEAVING_MS, list_player_tables);
+                    }
                     if let Some(seat) = seat {
                         self.seats.insert(table, seat);
                     }
@@ -158,7 +176,8 @@ impl SharedStream {
                 && self.watchers.len() < MAX_STREAMS
             {
                 self.seats.insert(table.clone(), Value::Null);
-                self.watchers.insert((table.clone(), String::new()), watcher::watch_table(context, table, None));
+                let updates = watcher::watch_table(context, table, None, self.own_tables.subscribe());
+                self.watchers.insert((table.clone(), String::new()), updates);
             } else {
                 self.seats.insert(table.clone(), json!({ "isUnknown": true }));
             }

@@ -7,6 +7,7 @@ use futures_util::stream::{BoxStream, unfold};
 use futures_util::{StreamExt, TryStreamExt};
 use maud::html;
 use serde_json::{Value, json};
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::{SentState, WatchStream, build_update, empty_update, open_watch_stream};
@@ -15,6 +16,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{alerts, errors, format};
 use crate::console::http::PageResult;
 use crate::console::pages::backfill;
+use crate::console::pages::table::{own_seat, render_regions};
 use crate::pb::{self, GameEventType as Type};
 
 /// The longest wait for a message before reconnecting. The dealer sends one at least every 15 seconds.
@@ -27,11 +29,14 @@ const HISTORY_RETRIES: u8 = 3;
 /// An item from one table's stream.
 pub enum LiveUpdate {
     /// A change at the table, or an error of its stream. `seat` goes to all pages, and `update` only to the table's own
-    /// page.
-    Table { seat: Option<Value>, update: Option<Value> },
+    /// page. `has_left` is whether the visitor has just lost their seat.
+    Table { seat: Option<Value>, update: Option<Value>, has_left: bool },
     /// The dealer has stopped accepting the visitor's token.
     SignedOut,
 }
+
+/// The latest list of the tables at which the visitor has a seat.
+pub type OwnTables = watch::Receiver<Vec<pb::TableSummary>>;
 
 struct TableWatcher {
     context: PageContext,
@@ -41,6 +46,9 @@ struct TableWatcher {
     resume: String,
     stream: Option<WatchStream>,
     sent: SentState,
+    /// The table in the last message.
+    latest: Option<pb::Table>,
+    own_tables: OwnTables,
     next_level: Option<prost_types::Timestamp>,
     failures: u32,
     history_retries: u8,
@@ -48,7 +56,12 @@ struct TableWatcher {
 
 /// Returns a stream of updates for one table. `resume` is the resume token of the table's page, or `None` if no page
 /// shows the table.
-pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxStream<'static, LiveUpdate> {
+pub fn watch_table(
+    page: PageContext,
+    table: &str,
+    resume: Option<&str>,
+    own_tables: OwnTables,
+) -> BoxStream<'static, LiveUpdate> {
     let watcher = TableWatcher {
         context: page,
         table: table.to_owned(),
@@ -56,6 +69,8 @@ pub fn watch_table(page: PageContext, table: &str, resume: Option<&str>) -> BoxS
         resume: resume.unwrap_or_default().to_owned(),
         stream: None,
         sent: SentState::default(),
+        latest: None,
+        own_tables,
         next_level: None,
         failures: 0,
         history_retries: HISTORY_RETRIES,
@@ -106,7 +121,7 @@ impl TableWatcher {
         };
         // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
         let seat = Some(json!({ "isUnknown": will_retry }));
-        LiveUpdate::Table { seat, update: self.has_page.then_some(notice) }
+        LiveUpdate::Table { seat, update: self.has_page.then_some(notice), has_left: false }
     }
 
     /// Reads one message from the dealer. If that yields no update, drops the stream so that the next call reconnects.
@@ -119,14 +134,25 @@ impl TableWatcher {
 
         let until_level = self.next_level.map(|time| self.context.millis_until(time));
         let max_wait = if is_resumed { RETRY_DELAY } else { next_message_timeout(until_level) };
-        let update = match timeout(max_wait, stream.try_next()).await {
+        let may_link_to_other_table = self.has_page && self.is_seated() == Some(false);
+        let next = tokio::select! {
+            next = timeout(max_wait, stream.try_next()) => next,
+            Ok(()) = self.own_tables.changed(), if may_link_to_other_table => {
+                self.stream = Some(stream);
+                return Ok(Some(self.redraw_action_bar()));
+            }
+        };
+
+        let update = match next {
             Ok(message) => {
                 let message = message?.ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
                 self.failures = 0;
                 self.handle_message(message).await
             }
             // A resumed stream is silent while the spectator delay holds back the next change, so send an empty update.
-            Err(_) if is_resumed => Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)) }),
+            Err(_) if is_resumed => {
+                Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)), has_left: false })
+            }
             // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event,
             // but a new stream starts with the current state.
             Err(_) => None,
@@ -136,11 +162,28 @@ impl TableWatcher {
         Ok(update)
     }
 
+    /// Returns `None` before the first message.
+    fn is_seated(&self) -> Option<bool> {
+        self.latest.as_ref().map(|table| own_seat(&self.context, table).is_some())
+    }
+
+    /// Only the action bar depends on the visitor's other tables. The clocks in the other regions would be out of date.
+    fn redraw_action_bar(&mut self) -> LiveUpdate {
+        let mut update = empty_update(&self.resume);
+        if let Some(table) = &self.latest {
+            let own_tables = self.own_tables.borrow();
+            let regions = render_regions(&self.context, table, &self.sent.actions, &self.sent.funds, &own_tables);
+            let bar = regions.into_iter().filter(|(id, _)| *id == "actions");
+            update["regions"] = self.sent.record_changed_regions(bar).into();
+        }
+        LiveUpdate::Table { seat: None, update: Some(update), has_left: false }
+    }
+
     async fn handle_message(&mut self, mut message: pb::WatchTableResponse) -> Option<LiveUpdate> {
         let table = message.table.clone().unwrap_or_default();
         let seat = Some(alerts::own_turn_json(&self.context, &table));
         if !self.has_page {
-            return Some(LiveUpdate::Table { seat, update: None });
+            return Some(LiveUpdate::Table { seat, update: None, has_left: false });
         }
 
         // A new page also needs the hand's earlier events.
@@ -159,14 +202,19 @@ impl TableWatcher {
         self.resume.clone_from(&message.resume_token);
         self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
 
-        let mut update = build_update(&self.context, message, &mut self.sent).await;
+        let has_left = self.is_seated() == Some(true) && own_seat(&self.context, &table).is_none();
+        let own_tables = self.own_tables.borrow_and_update().clone();
+
+        let mut update = build_update(&self.context, message, &mut self.sent, &own_tables).await;
         update["isFirst"] = is_first.into();
         update["rewind"] = rewind.into();
         if let Some(hand) = table.hand.as_ref().filter(|hand| !hand.deck_root.is_empty()) {
             let root = html! { "Deck root of hand " (hand.hand_number) ": " code { (hex::encode(&hand.deck_root)) } };
             update["regions"]["deck-root"] = root.0.into();
         }
-        Some(LiveUpdate::Table { seat, update: Some(update) })
+
+        self.latest = Some(table);
+        Some(LiveUpdate::Table { seat, update: Some(update), has_left })
     }
 
     /// Returns the resume token from which a reloaded page receives this hand's events again, if `message` changes it.

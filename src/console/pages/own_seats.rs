@@ -1,0 +1,64 @@
+//! The visitor's own seats: the buttons for the one at this table, and the way to one at another table.
+
+use maud::{Markup, html};
+
+use super::table::{is_open, own_seat};
+use super::{action_bar, play, table_heading};
+use crate::console::context::PageContext;
+use crate::console::html::{felt, links};
+use crate::console::http::PageResult;
+use crate::pb;
+
+/// Renders the buttons that stay on the first screen, away from the action bar.
+pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
+    let form =
+        |name, label| play::render_action_form(page, table, &html! { button name="move" value=(name) { (label) } });
+    let values = [("table_id", table.table_id.as_str()), ("player_id", page.player())];
+
+    html! {
+        div.buttons {
+            @if let Some(own) = own_seat(page, table) {
+                @if is_open(table) && !own.sitting_out { (form("sit-out", "Sit out")) }
+                // New stakes need a longer label, so that button is in the list of players.
+                @if plays_last_hand(table, own) && table_heading::changed_stakes(table).is_none() {
+                    (form("sit-in", "Sit in"))
+                }
+                // The dealer does not let a player leave a tournament table.
+                @if table.level.is_none() { (links::form_button(page, "LeaveSeat", "remove", "Leave", &values)) }
+            }
+        }
+    }
+}
+
+/// Returns whether the player sits out from the next hand, but still plays this one. The action bar then has no room
+/// for "Sit in".
+pub fn plays_last_hand(table: &pb::Table, player: &pb::TablePlayer) -> bool {
+    player.sitting_out && action_bar::has_live_cards(table, player) && !felt::is_away(table, player)
+}
+
+/// Lists the open tables at which the visitor has a seat.
+pub async fn list_tables(page: &PageContext) -> PageResult<Vec<pb::TableSummary>> {
+    if page.player().is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let player_id = page.player().to_owned();
+    let request = pb::ListTablesRequest { player_id, all_currencies: true, ..Default::default() };
+    Ok(call!(page, tables.list_tables(request))?.tables)
+}
+
+/// Returns another table of a visitor who has no seat at this one. The tables of a tournament share a currency, so a
+/// table in the same currency comes first.
+pub fn other_table<'a>(
+    page: &PageContext,
+    table: &pb::Table,
+    own_tables: &'a [pb::TableSummary],
+) -> Option<&'a pb::TableSummary> {
+    if own_seat(page, table).is_some() {
+        return None;
+    }
+
+    let currency = table.settings.as_ref().map(|settings| &settings.currency);
+    let others = own_tables.iter().filter(|other| other.table_id != table.table_id);
+    others.min_by_key(|other| other.settings.as_ref().map(|settings| &settings.currency) != currency)
+}
