@@ -112,6 +112,9 @@ test("a moved player gets a link to her new table, and not to an unrelated one",
   const visitor = await room.visitor("ann");
   const ann = await newTab(visitor);
   const first = await room.tournament("cup");
+  // The delay applies to her as soon as she has left, but must not hold back the link.
+  const delayed = { spectatorDelay: { seconds: 600n } };
+  await room.api.updateTable({ tableId: first, settings: delayed, updateMask: { paths: ["spectator_delay"] } });
   const settings = present((await room.api.getTable({ tableId: first })).table?.settings);
   const final = await room.table({}, { ...settings, $typeName: undefined, displayName: "Final table" });
   await room.table({ ann: 500 });

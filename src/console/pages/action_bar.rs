@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::buy_in::{Offer, OfferKind};
 use super::table::{hand_in_progress, has_free_seat, is_open, own_seat, paused_level};
-use super::{play, table_heading};
+use super::{own_seats, play, table_heading};
 use crate::console::context::PageContext;
 use crate::console::html::format::{self, number};
 use crate::console::html::widgets::hidden_input;
@@ -67,15 +67,16 @@ fn status_and_table_buttons(
     let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
 
     // A visitor who cannot sit down here has probably been moved.
-    let moved_to = other_table.filter(|_| !is_open(table) || table.level.is_some());
+    let moved_to = other_table.filter(|_| !own_seats::may_seat_newcomers(table));
 
     html! {
         span.prompt.urgent[may_sit_in || advice.is_some() || moved_to.is_some()] {
             @if let Some(advice) = advice { (advice) }
-            @else if let Some(other) = other_table {
+            @else if moved_to.is_none() { (status_text(page, table, settings)) }
+            @if let Some(other) = other_table {
                 @let name = format::table_name(&other.table_id, other.settings.as_ref());
-                "You have a seat at " (links::table(page, &other.table_id, &name)) "."
-            } @else { (status_text(page, table, settings)) }
+                " You have a seat at " (links::table(page, &other.table_id, &name)) "."
+            }
         }
         div.moves {
             @if let Some(other) = moved_to {

@@ -47,8 +47,13 @@ pub async fn list_tables(page: &PageContext) -> PageResult<Vec<pb::TableSummary>
     Ok(call!(page, tables.list_tables(request))?.tables)
 }
 
-/// Returns another table of a visitor who has no seat at this one. The tables of a tournament share a currency, so a
-/// table in the same currency comes first.
+/// Returns whether a visitor without a seat can still play at this table, by taking one.
+pub fn may_seat_newcomers(table: &pb::Table) -> bool {
+    is_open(table) && table.level.is_none()
+}
+
+/// Returns another table of a visitor who has no seat at this one. A move keeps the currency, so a table in another
+/// currency is returned only if the visitor has nothing else to do here.
 pub fn other_table<'a>(
     page: &PageContext,
     table: &pb::Table,
@@ -59,6 +64,9 @@ pub fn other_table<'a>(
     }
 
     let currency = table.settings.as_ref().map(|settings| &settings.currency);
-    let others = own_tables.iter().filter(|other| other.table_id != table.table_id);
-    others.min_by_key(|other| other.settings.as_ref().map(|settings| &settings.currency) != currency)
+    let mut others = own_tables.iter().filter(|other| other.table_id != table.table_id);
+    let in_same_currency =
+        others.clone().find(|other| other.settings.as_ref().map(|settings| &settings.currency) == currency);
+
+    if may_seat_newcomers(table) { in_same_currency } else { in_same_currency.or_else(|| others.next()) }
 }

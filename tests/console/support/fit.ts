@@ -34,7 +34,7 @@ function faultsOfLayout(): string[] {
   const reaches = (one: DOMRect, other: DOMRect) => one.right > other.left + 1 && one.bottom > other.top + 1;
   const overlap = (one: DOMRect, other: DOMRect) => reaches(one, other) && reaches(other, one);
   const buttons = ".moves > :not(input), #own-seat :is(button, a)";
-  const blocks = `h1, .level, .plate, .cards, .free, .middle > *, #winners, ${buttons}, .controls`;
+  const blocks = `nav, h1, .level, .plate, .cards, .free, .middle > *, #winners, ${buttons}, .controls`;
   const onFelt = ".felt :is(.card, .name, .id, .stack, .wager, .acts, .pot, .why)";
   // The long menu of staff scrolls sideways.
   const menu = "nav:not(:has(> :nth-child(7))) a, nav a:first-child";
@@ -49,10 +49,6 @@ function faultsOfLayout(): string[] {
   );
   const boxes = [...document.querySelectorAll(blocks)].map((it) => it.getBoundingClientRect());
   check(blocks, "overlaps", (box) => boxes.filter((other) => overlap(box, other)).length <= 1);
-  // The buttons of the visitor's seat can lie on the menu's border, but nothing may lie on its links.
-  check("nav", "overlaps", ({ x, y, height }, it) =>
-    boxes.every((other) => !overlap(new DOMRect(x, y, it.clientWidth, height), other)),
-  );
   check(".plate > div, .moves > :not(input)", "overflows", (_, it) => it.scrollWidth <= it.clientWidth + 1);
   // Eight seats fit into a low upright window only with smaller cards.
   const [minWidth, minFont] = innerWidth < 560 && innerHeight < 640 ? [21, 12.5] : [26, 15];
