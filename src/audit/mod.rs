@@ -13,7 +13,6 @@ mod replay;
 mod run;
 
 use crate::ledger::TableId;
-use crate::pb;
 use crate::record::Hash;
 use crate::store::{Store, StoreError};
 use context::{Findings, Inputs};
@@ -27,7 +26,7 @@ pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
 #[doc(hidden)]
 pub use context::{Extent, Scope};
-pub use data::{AuditResult, Finding, FindingLocation, Progress};
+pub use data::{AuditResult, Finding, FindingLocation, Progress, WarningKind};
 #[doc(hidden)]
 pub use data::{Baselines, Coverage, LogFinding, Report, Witness};
 pub(crate) use data::{
@@ -75,8 +74,8 @@ pub struct AuditWithWarnings {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct AuditWarning {
-    /// The kind of the warning. Unlike the text, it is stable.
-    pub code: pb::WarningCode,
+    /// The kind of the warning. Unlike the text, it is stable. It converts into the API's [`crate::pb::WarningCode`].
+    pub kind: WarningKind,
     /// A description for people.
     pub text: String,
 }
@@ -97,7 +96,7 @@ pub async fn reconcile_with_warnings(
 
     let texts = std::mem::take(&mut report.warnings);
     let listed = report.warning_kinds.iter().zip(texts);
-    let warnings = listed.map(|(kind, text)| AuditWarning { code: kind.code(), text }).collect();
+    let warnings = listed.map(|(&kind, text)| AuditWarning { kind, text }).collect();
     Ok(AuditWithWarnings { warnings, warning_count: report.coverage.warnings, result: report.into() })
 }
 

@@ -128,11 +128,11 @@ const BANNED_WORDS: &[(&[&str], &[&str])] = &[
     (&["grpc"], &["sqlite", "SqliteStore", "postgres", "PostgresStore"]),
 ];
 
-/// Words that may occur only in the listed modules.
+/// Words that may occur only in the listed modules. `lib` re-exports the crates whose types are in the public API.
 const RESTRICTED_WORDS: &[(&[&str], &[&str])] = &[
-    (&["grpc", "client", "pb", "telemetry"], &["tonic*"]),
-    (&["grpc", "client", "pb"], &["tower"]),
-    (&["store"], &["sqlx*"]),
+    (&["grpc", "client", "pb", "telemetry", "lib"], &["tonic*"]),
+    (&["grpc", "client", "pb", "lib"], &["tower"]),
+    (&["store", "lib"], &["sqlx*"]),
     (
         &["os"],
         &[
@@ -147,7 +147,7 @@ const RESTRICTED_WORDS: &[(&[&str], &[&str])] = &[
             "UnixStream",
         ],
     ),
-    (&["telemetry"], &["opentelemetry*"]),
+    (&["telemetry", "lib"], &["opentelemetry*"]),
 ];
 
 /// A string that begins with one of these words, followed by more text, is SQL.

@@ -1,10 +1,9 @@
 //! Defines the kinds of warning that an audit can give.
 
-use crate::pb;
-
 /// The kind of a warning. Each kind has a stable code in the API, and a row in `docs/audit/check-the-records.md`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum WarningKind {
+#[non_exhaustive]
+pub enum WarningKind {
     /// A record of a hand or a table was stored more than 5 seconds after its timestamp.
     RecordStoredLate,
     /// A transfer was stored more than 5 seconds after its timestamp, which can move it to a later day of the books.
@@ -36,28 +35,6 @@ pub(crate) enum WarningKind {
     TournamentClocksNotChecked,
     /// None of the given verifier keys has signed the checkpoint that is stored in the database.
     CheckpointKeyUnknown,
-}
-
-impl WarningKind {
-    pub const fn code(self) -> pb::WarningCode {
-        match self {
-            WarningKind::RecordStoredLate => pb::WarningCode::RecordStoredLate,
-            WarningKind::TransferStoredLate => pb::WarningCode::TransferStoredLate,
-            WarningKind::RecordMisdated => pb::WarningCode::RecordMisdated,
-            WarningKind::TransferMisdated => pb::WarningCode::TransferMisdated,
-            WarningKind::RecordOutOfOrder => pb::WarningCode::RecordOutOfOrder,
-            WarningKind::StaffRecordMisdated => pb::WarningCode::StaffRecordMisdated,
-            WarningKind::PlayInSuspension => pb::WarningCode::PlayInSuspension,
-            WarningKind::WithdrawalInSuspension => pb::WarningCode::WithdrawalInSuspension,
-            WarningKind::DealInStop => pb::WarningCode::DealInStop,
-            WarningKind::EarlyTimeout => pb::WarningCode::EarlyTimeout,
-            WarningKind::ReportsNotChecked => pb::WarningCode::ReportsNotChecked,
-            WarningKind::StaffRecordsNotChecked => pb::WarningCode::StaffRecordsNotChecked,
-            WarningKind::SchemaNotChecked => pb::WarningCode::SchemaNotChecked,
-            WarningKind::TournamentClocksNotChecked => pb::WarningCode::TournamentClocksNotChecked,
-            WarningKind::CheckpointKeyUnknown => pb::WarningCode::CheckpointKeyUnknown,
-        }
-    }
 }
 
 /// A warning's kind and its text.

@@ -2,7 +2,7 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::parse_table_id;
-use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, Scope, Witness};
+use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, Scope, WarningKind, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::pb;
 
@@ -71,16 +71,38 @@ fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
     }
 }
 
+impl From<WarningKind> for pb::WarningCode {
+    fn from(kind: WarningKind) -> pb::WarningCode {
+        match kind {
+            WarningKind::RecordStoredLate => pb::WarningCode::RecordStoredLate,
+            WarningKind::TransferStoredLate => pb::WarningCode::TransferStoredLate,
+            WarningKind::RecordMisdated => pb::WarningCode::RecordMisdated,
+            WarningKind::TransferMisdated => pb::WarningCode::TransferMisdated,
+            WarningKind::RecordOutOfOrder => pb::WarningCode::RecordOutOfOrder,
+            WarningKind::StaffRecordMisdated => pb::WarningCode::StaffRecordMisdated,
+            WarningKind::PlayInSuspension => pb::WarningCode::PlayInSuspension,
+            WarningKind::WithdrawalInSuspension => pb::WarningCode::WithdrawalInSuspension,
+            WarningKind::DealInStop => pb::WarningCode::DealInStop,
+            WarningKind::EarlyTimeout => pb::WarningCode::EarlyTimeout,
+            WarningKind::ReportsNotChecked => pb::WarningCode::ReportsNotChecked,
+            WarningKind::StaffRecordsNotChecked => pb::WarningCode::StaffRecordsNotChecked,
+            WarningKind::SchemaNotChecked => pb::WarningCode::SchemaNotChecked,
+            WarningKind::TournamentClocksNotChecked => pb::WarningCode::TournamentClocksNotChecked,
+            WarningKind::CheckpointKeyUnknown => pb::WarningCode::CheckpointKeyUnknown,
+        }
+    }
+}
+
 /// Returns the code of each warning that the report lists.
 pub fn audit_warning_codes(report: &Report) -> Vec<i32> {
-    report.warning_kinds.iter().map(|kind| kind.code().into()).collect()
+    report.warning_kinds.iter().map(|&kind| pb::WarningCode::from(kind).into()).collect()
 }
 
 /// Returns the number of warnings for every code. The list includes zeros, so that a caller can tell that there is no
 /// such warning from a dealer that does not know the code.
 pub fn audit_warning_counts(report: &Report) -> Vec<pb::WarningCount> {
     let count_of = |code: pb::WarningCode| {
-        let found = report.warning_counts.iter().find(|(kind, _)| kind.code() == code);
+        let found = report.warning_counts.iter().find(|&(&kind, _)| pb::WarningCode::from(kind) == code);
         found.map_or(0, |(_, count)| saturating_count(*count))
     };
     // The codes are numbered from 1 without gaps.

@@ -133,7 +133,10 @@ async fn warnings_beyond_the_cap_are_counted_directly_by_a_service_and_by_the_li
     let store = SqliteStore::open_reader(owner.url().trim_start_matches("sqlite:").as_ref()).await.expect("a store");
     let audit = audit::reconcile_with_warnings(&store, None, &mut |_| {}).await.expect("an audit");
     let name = |code: pb::WarningCode| code.as_str_name().trim_start_matches("WARNING_CODE_").to_lowercase();
-    assert_eq!(audit.warnings.iter().map(|warning| name(warning.code)).collect::<Vec<_>>(), listed_codes(&direct));
+    assert_eq!(
+        audit.warnings.iter().map(|warning| name(warning.kind.into())).collect::<Vec<_>>(),
+        listed_codes(&direct)
+    );
     assert_eq!(audit.warnings.last().map(|warning| warning.text.as_str()), direct["warnings"][1_001].as_str());
     assert_eq!(audit.warning_count, direct["warning_count"]);
 }
