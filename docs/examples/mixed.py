@@ -15,8 +15,9 @@ from google.protobuf.timestamp_pb2 import Timestamp
 
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS players (
-    game TEXT, player TEXT, seat INTEGER NOT NULL, stack INTEGER NOT NULL,
-    absent INTEGER NOT NULL DEFAULT 0, card_key BLOB, PRIMARY KEY (game, player), UNIQUE (game, seat));
+    game TEXT, player TEXT, seat INTEGER NOT NULL CHECK (seat BETWEEN 1 AND 8), stack INTEGER NOT NULL,
+    absent INTEGER NOT NULL DEFAULT 0, card_key BLOB CHECK (typeof(card_key) IN ('blob', 'null')),
+    PRIMARY KEY (game, player), UNIQUE (game, seat));
 -- `rake` is NULL until the round's result is saved.
 CREATE TABLE IF NOT EXISTS rounds (table_id TEXT PRIMARY KEY, game TEXT, currency TEXT, rake INTEGER);
 -- The stacks that are at the dealer. The rest of a row is copied from `players`, so that a retry is the same request.
@@ -57,6 +58,8 @@ class Game:
         table_id = str(uuid.uuid5(uuid.NAMESPACE_OID, f"{self.name}/{number}"))
 
         if not self.db.execute("SELECT 1 FROM rounds WHERE table_id = ?", (table_id,)).fetchone():
+            if self.db.execute("SELECT 1 FROM rounds WHERE game = ? AND rake IS NULL", (self.name,)).fetchone():
+                raise ValueError("an unfinished round holds the stacks: run that round again first")
             self.collect()
             self.begin(table_id, settings)
 

@@ -2,6 +2,7 @@
 
 import os
 import re
+import sqlite3
 import subprocess
 import sys
 import unittest
@@ -182,6 +183,26 @@ class CashGame(Scene):
         self.client.withdraw(player_id=platform.id("bob"), currency=platform.name, amount=WALLET_LIMIT)
 
         self.assertEqual((self.dealt_in(table), self.saved_stacks()["bob"]), (["ann", "cat"], 1000))
+        self.assert_books()
+
+    def test_an_unusable_row_is_refused_before_any_chip_moves(self) -> None:
+        platform = self.start()
+
+        for column, value in ("seat", 0), ("seat", 9), ("card_key", "ab" * 32):
+            with self.assertRaisesRegex(sqlite3.IntegrityError, column):
+                platform.set("ann", column, value)
+
+    def test_no_round_starts_before_the_last_one_is_finished(self) -> None:
+        def start_another() -> None:
+            with self.assertRaisesRegex(ValueError, "unfinished round"):
+                platform.play(2)
+
+        platform = self.start()
+        platform.once("after", "deal", "", start_another)
+
+        platform.play(1)
+
+        self.assertEqual(platform.events, [])
         self.assert_books()
 
     def test_a_stop_ends_the_round_after_the_open_hand(self) -> None:
