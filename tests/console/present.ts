@@ -81,7 +81,8 @@ test("the streets of an all-in take at most half of the pause before the next de
   for (const [seconds, streetMs] of [[3n, 375], [60n, 700]] as const) {
     const tableId = await room.table({ ann: 500, bob: 20 });
     const hand = await room.script(tableId, SCRIPT);
-    await room.api.updateTable({ tableId, settings: { dealAfter: { seconds } }, updateMask: { paths: ["deal_after"] } });
+    const settings = { dealAfter: { seconds } };
+    await room.api.updateTable({ tableId, settings, updateMask: { paths: ["deal_after"] } });
     const updates = await eve.watch(tableId);
 
     await room.finish(hand, () => WILD);

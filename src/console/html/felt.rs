@@ -217,7 +217,9 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
                 div {
                     @if status_label.is_empty() { span.state.number { "Seat " (seat.number) } }
                     @else { span.state { (status_label) } }
-                    @if let Some(turn) = turn { span.acts { span { "To act" } (turn_timer(turn, seat.time_to_act_ms)) } }
+                    @if let Some(turn) = turn {
+                        span.acts { span { "To act" } (turn_timer(turn, seat.time_to_act_ms)) }
+                    }
                     @if must_cut { span.acts { "To cut" } }
                     @if won > 0 { span.wager.won { (chips::pile(won, small_bet)) "Wins " (number(won)) } }
                     @else if let Some(dealt) = dealt_unless_voided { (actions.label(dealt, is_playing, small_bet)) }
