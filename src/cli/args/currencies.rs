@@ -31,6 +31,10 @@ impl CurrenciesInUse {
         CurrenciesInUse(wallets.iter().map(|wallet| wallet.player.currency().to_string()).collect())
     }
 
+    pub fn has_default(&self) -> bool {
+        self.0.contains("")
+    }
+
     /// Lists the currencies other than `selected`, or returns `None` if there are none.
     pub fn describe_others(&self, selected: &str) -> Option<String> {
         describe_currencies(self.0.iter().map(String::as_str).filter(|name| *name != selected))

@@ -151,13 +151,17 @@ impl ListLayout {
             }
         }
         self.print_note(format);
-        self.warn_if_csv_omits_currencies(format, service).await;
+        self.warn_if_csv_omits_currencies(format, service, false).await;
     }
 
     /// Unlike the title of text output, an empty cell does not tell the reader that other currencies are missing.
-    async fn warn_if_csv_omits_currencies(&self, format: Format, service: &Service) {
+    async fn warn_if_csv_omits_currencies(&self, format: Format, service: &Service, has_rows: bool) {
         if format == Format::Csv && self.currency.as_deref() == Some("") && !self.is_currency_chosen {
-            service.read_currencies().await.warn_if_omitted();
+            let in_use = service.read_currencies().await;
+            // In a room without the default currency, the explanation of the empty result names the others.
+            if has_rows || in_use.has_default() {
+                in_use.warn_if_omitted();
+            }
         }
     }
 
@@ -198,7 +202,7 @@ impl ListLayout {
         } else {
             printer.layout.print_note(format);
         }
-        printer.layout.warn_if_csv_omits_currencies(format, pages.service).await;
+        printer.layout.warn_if_csv_omits_currencies(format, pages.service, !printer.is_empty).await;
         warn_if_truncated(&pages);
         for id in &pages.damaged {
             warn(&format!("{id} is omitted because it cannot be read: run `razz-dealer reconcile` for details"));

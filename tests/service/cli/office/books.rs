@@ -151,8 +151,8 @@ async fn csv_has_no_warning_in_a_room_with_one_currency() {
 async fn empty_result_names_the_currency_that_the_room_uses() {
     let db = TestDb::sqlite();
     let server = serve_one_wallet(&db, "ann eur").await;
-    let lists = ["tables", "hands", "wallets", "payments", "transfers --player ann"];
-    let money = ["balances --at now", "books", "books --day today", "statement ann", "rake", "results"];
+    let lists = ["tables", "hands", "wallets", "wallets --csv", "payments", "transfers --player ann"];
+    let money = ["balances --at now", "books", "books --csv", "books --day today", "statement ann", "rake", "results"];
     let players = ["sessions ann", "pair ann bob", "suspicious", "quick-losses"];
     let reports = money.into_iter().chain(players).map(|report| format!("report {report}"));
 
