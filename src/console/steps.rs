@@ -49,6 +49,7 @@ pub(super) fn hand_after_step(last: &pb::Hand, steps: &[Step<'_>], index: usize)
     let awaits_cuts = next_event.r#type() == Type::DeckCut || !last.has_cards();
     let mut hand = pb::Hand {
         hand_number: last.hand_number,
+        stakes: last.stakes,
         status: pb::HandStatus::Playing.into(),
         players: players.collect(),
         turn: (next_event.r#type() == Type::Acted).then(|| pb::Turn { seat: next_event.seat, ..pb::Turn::default() }),

@@ -57,12 +57,12 @@ test("chips stand beside each amount, hole cards have a frame, and the clock dra
   const share = () =>
     ann.$eval(".drain", (it) => it.getBoundingClientRect().width / (it.closest(".plate")?.clientWidth ?? 0));
 
-  await room.act(await room.act(await room.script(tableId, SCRIPT), WILD), WILD);
+  const hand = await room.act(await room.act(await room.script(tableId, SCRIPT), WILD), WILD);
   await shows(ann, "#felt", "Raise to 40");
 
   // A chip stands for half of the small bet of 20.
-  const chipCounts = await ann.$$eval(".wager, .pot", (all) => all.map((it) => it.querySelectorAll("g").length));
-  assert.deepEqual(chipCounts, [6, 2, 4]);
+  const chipCounts = () => ann.$$eval(".wager, .pot", (all) => all.map((it) => it.querySelectorAll("g").length));
+  assert.deepEqual(await chipCounts(), [6, 2, 4]);
   const frames = await ann.$$eval(".own .card", (all) => all.map((it) => getComputedStyle(it).borderLeftWidth));
   assert.deepEqual(frames.map((width) => width !== "1px"), [true, true, false]);
 
@@ -72,6 +72,11 @@ test("chips stand beside each amount, hole cards have a frame, and the clock dra
     await ann.clock.runFor(1000);
     assert((await share()) < atFirst);
   });
+
+  await room.finish(hand);
+  await ann.goto(`/hands/${hand.handId}`);
+  await ann.goto((await ann.locator("#steps a", { hasText: "raises to 40" }).getAttribute("href")) ?? "");
+  assert.deepEqual(await chipCounts(), [6, 2, 4], "the replay has the same chips");
 });
 
 test("the streets of an all-in take at most half of the pause before the next deal", async () => {
@@ -113,17 +118,15 @@ test("a moved player gets a link to her new table, and not to an unrelated one",
   const visitor = await room.visitor("ann");
   const ann = await newTab(visitor);
   const first = await room.tournament("cup");
-  // The delay applies to her as soon as she has left, but must not hold back the link.
-  const delayed = { spectatorDelay: { seconds: 600n } };
-  await room.api.updateTable({ tableId: first, settings: delayed, updateMask: { paths: ["spectator_delay"] } });
   const settings = present((await room.api.getTable({ tableId: first })).table?.settings);
   const final = await room.table({}, { ...settings, $typeName: undefined, displayName: "Final table" });
-  await room.table({ ann: 500 });
   await watch(ann, first);
   await shows(ann, "#own-seat", /^Sit out$/);
 
   await room.api.leaveSeat({ tableId: first, playerId: "ann" });
   await room.api.closeTable({ tableId: first });
+  await shows(ann, "#actions", "Any new seat appears here");
+  await room.table({ ann: 500 });
   await room.api.takeSeat({ tableId: final, playerId: "ann", buyIn: 500n });
 
   await shows(ann, "#actions", /You have a seat at Final table\.\s+Go to your table/);
@@ -131,4 +134,13 @@ test("a moved player gets a link to her new table, and not to an unrelated one",
   await checkAllWindows(ann, "moved");
   await follow(ann, "Go to your table");
   await shows(ann, "h1", "Final table");
+
+  // With a delay for spectators, her view still shows the seat that she has left.
+  const delayed = { spectatorDelay: { seconds: 600n } };
+  await room.api.updateTable({ tableId: final, settings: delayed, updateMask: { paths: ["spectator_delay"] } });
+  const last = await room.table({}, { ...settings, $typeName: undefined, displayName: "Last table" });
+  await shows(ann, "#title", "late");
+  await room.api.leaveSeat({ tableId: final, playerId: "ann" });
+  await room.api.takeSeat({ tableId: last, playerId: "ann", buyIn: 500n });
+  await shows(ann, "#actions", "You have a seat at Last table.");
 });

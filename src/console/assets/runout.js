@@ -23,11 +23,15 @@ export function paced(replace, draw) {
     if (bar) replace("actions", bar);
   }
 
-  /** @param {string[]} tables */
-  function show([table, ...later]) {
+  /**
+   * @param {string[]} tables
+   * @param {number} dueAt When the first of them is due. A late one leaves less time for the next.
+   */
+  function show([table, ...later], dueAt = performance.now()) {
     if (!table) return finish();
     replace("felt", table);
-    timer = window.setTimeout(() => show(later), held[0].streetMs);
+    const nextAt = dueAt + (held[0].streetMs ?? 0);
+    timer = window.setTimeout(() => show(later, nextAt), nextAt - performance.now());
   }
 
   return ({ regions: { actions, ...regions }, ...rest }) => {

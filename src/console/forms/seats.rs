@@ -102,12 +102,15 @@ pub const CLOSE: Form = Form {
 
 /// Returns the variant of `form` that suits the visitor's role and the form's values.
 pub fn select_form_variant(page: &PageContext, values: &Params, form: &'static Form) -> &'static Form {
+    // The visitor of the demo is both staff and a player.
+    let is_own_seat = page.is_demo() && values.get("player_id") == page.player();
+
     match form.name {
         "seat" if page.has_role(Role::Player) => &OWN_SEAT,
         "seat" if values.has("sitting_out") => &SEAT_SITTING_OUT,
         "seat" => &SEAT,
         "add-chips" if page.has_role(Role::Player) => &ADD_OWN_CHIPS,
-        "remove" if page.has_role(Role::Player) => &LEAVE,
+        "remove" if page.has_role(Role::Player) || is_own_seat => &LEAVE,
         "remove" if !page.may_call("Act") => &REMOVE_AFTER_PLAY,
         _ => form,
     }

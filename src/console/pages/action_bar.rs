@@ -225,6 +225,9 @@ fn halt_reason(table: &pb::Table) -> Option<&'static str> {
 
 fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> String {
     match (own_seat(page, table), hand_in_progress(table)) {
+        (_, None) if !is_open(table) && table.level.is_some() && !page.player().is_empty() => {
+            "The table is closed. Any new seat appears here."
+        }
         (_, None) if !is_open(table) => "The table is closed.",
         (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
         (Some(own), _) if has_live_cards(table, own) && felt::is_away(table, own) => match own.away {

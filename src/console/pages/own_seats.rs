@@ -47,6 +47,12 @@ pub async fn list_tables(page: &PageContext) -> PageResult<Vec<pb::TableSummary>
     Ok(call!(page, tables.list_tables(request))?.tables)
 }
 
+/// Returns whether the visitor may have no seat at this table. A delayed view can show a seat that they have left.
+pub fn may_lack_seat(page: &PageContext, table: &pb::Table) -> bool {
+    let is_delayed = table.settings.as_ref().is_some_and(|settings| settings.spectator_delay.is_some());
+    is_delayed || own_seat(page, table).is_none()
+}
+
 /// Returns whether a visitor without a seat can still play at this table, by taking one.
 pub fn may_seat_newcomers(table: &pb::Table) -> bool {
     is_open(table) && table.level.is_none()
@@ -59,7 +65,8 @@ pub fn other_table<'a>(
     table: &pb::Table,
     own_tables: &'a [pb::TableSummary],
 ) -> Option<&'a pb::TableSummary> {
-    if own_seat(page, table).is_some() {
+    let is_listed = own_tables.iter().any(|own| own.table_id == table.table_id);
+    if !may_lack_seat(page, table) || is_listed && own_seat(page, table).is_some() {
         return None;
     }
 

@@ -23,8 +23,11 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
 
-    let is_seated = own_seat(page, &table).is_some();
-    let own_tables = if is_seated { Vec::new() } else { own_seats::list_tables(page).await.unwrap_or_default() };
+    let own_tables = if own_seats::may_lack_seat(page, &table) {
+        own_seats::list_tables(page).await.unwrap_or_default()
+    } else {
+        Vec::new()
+    };
 
     let [(_, outcome), other_regions @ ..] =
         render_regions(page, &table, &LastActions::from_events(&events), &funds, &own_tables);

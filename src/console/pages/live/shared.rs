@@ -29,9 +29,9 @@ const MAX_PAGES: usize = 32;
 const MAX_STREAMS: usize = 16;
 /// The interval between heartbeats. `stream.js` gives up after 10 seconds of silence.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(3);
-/// The pauses between the first listings after the player has lost a seat. A director moves a player in two calls, so
-/// the new seat follows shortly.
-const PAUSES_AFTER_LEAVING_MS: &[u64] = &[0, 100, 200, 400, 800, 1600];
+/// The pauses between the first listings after the player has taken or lost a seat. A director moves a player in two
+/// calls, so a new seat follows shortly after a lost one.
+const PAUSES_AFTER_MOVE_MS: &[u64] = &[0, 100, 200, 300, 400, 500, 500, 500, 500, 1000, 1000, 1000, 1000, 1000];
 
 struct SharedStream {
     context: Arc<PageContext>,
@@ -134,10 +134,10 @@ impl SharedStream {
                 }
                 Some(((table, page), live_update)) = self.watchers.next() => {
                     // The only other update is `SignedOut`.
-                    let LiveUpdate::Table { seat, update, has_left } = live_update else { return None };
-                    if has_left {
+                    let LiveUpdate::Table { seat, update, has_moved } = live_update else { return None };
+                    if has_moved {
                         self.table_lists =
-                            poll_periodically(&self.context, PAUSES_AFTER_LEAVING_MS, list_player_tables);
+                            poll_periodically(&self.context, PAUSES_AFTER_MOVE_MS, list_player_tables);
                     }
                     if let Some(seat) = seat {
                         self.seats.insert(table, seat);

@@ -15,8 +15,8 @@ use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::{alerts, errors, format};
 use crate::console::http::PageResult;
-use crate::console::pages::backfill;
 use crate::console::pages::table::{own_seat, render_regions};
+use crate::console::pages::{backfill, own_seats};
 use crate::pb::{self, GameEventType as Type};
 
 /// The longest wait for a message before reconnecting. The dealer sends one at least every 15 seconds.
@@ -29,8 +29,8 @@ const HISTORY_RETRIES: u8 = 3;
 /// An item from one table's stream.
 pub enum LiveUpdate {
     /// A change at the table, or an error of its stream. `seat` goes to all pages, and `update` only to the table's own
-    /// page. `has_left` is whether the visitor has just lost their seat.
-    Table { seat: Option<Value>, update: Option<Value>, has_left: bool },
+    /// page. `has_moved` is whether the visitor has just taken or lost a seat.
+    Table { seat: Option<Value>, update: Option<Value>, has_moved: bool },
     /// The dealer has stopped accepting the visitor's token.
     SignedOut,
 }
@@ -121,7 +121,7 @@ impl TableWatcher {
         };
         // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
         let seat = Some(json!({ "isUnknown": will_retry }));
-        LiveUpdate::Table { seat, update: self.has_page.then_some(notice), has_left: false }
+        LiveUpdate::Table { seat, update: self.has_page.then_some(notice), has_moved: false }
     }
 
     /// Reads one message from the dealer. If that yields no update, drops the stream so that the next call reconnects.
@@ -134,7 +134,8 @@ impl TableWatcher {
 
         let until_level = self.next_level.map(|time| self.context.millis_until(time));
         let max_wait = if is_resumed { RETRY_DELAY } else { next_message_timeout(until_level) };
-        let may_link_to_other_table = self.has_page && self.is_seated() == Some(false);
+        let may_link_to_other_table =
+            self.latest.as_ref().is_some_and(|table| own_seats::may_lack_seat(&self.context, table));
         let next = tokio::select! {
             next = timeout(max_wait, stream.try_next()) => next,
             Ok(()) = self.own_tables.changed(), if may_link_to_other_table => {
@@ -151,7 +152,7 @@ impl TableWatcher {
             }
             // A resumed stream is silent while the spectator delay holds back the next change, so send an empty update.
             Err(_) if is_resumed => {
-                Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)), has_left: false })
+                Some(LiveUpdate::Table { seat: None, update: Some(empty_update(&self.resume)), has_moved: false })
             }
             // Reconnect, because the stream is lost or a tournament level is due. A level change causes no event,
             // but a new stream starts with the current state.
@@ -160,11 +161,6 @@ impl TableWatcher {
 
         self.stream = update.is_some().then_some(stream);
         Ok(update)
-    }
-
-    /// Returns `None` before the first message.
-    fn is_seated(&self) -> Option<bool> {
-        self.latest.as_ref().map(|table| own_seat(&self.context, table).is_some())
     }
 
     /// Only the action bar depends on the visitor's other tables. The clocks in the other regions would be out of date.
@@ -176,14 +172,14 @@ impl TableWatcher {
             let bar = regions.into_iter().filter(|(id, _)| *id == "actions");
             update["regions"] = self.sent.record_changed_regions(bar).into();
         }
-        LiveUpdate::Table { seat: None, update: Some(update), has_left: false }
+        LiveUpdate::Table { seat: None, update: Some(update), has_moved: false }
     }
 
     async fn handle_message(&mut self, mut message: pb::WatchTableResponse) -> Option<LiveUpdate> {
         let table = message.table.clone().unwrap_or_default();
         let seat = Some(alerts::own_turn_json(&self.context, &table));
         if !self.has_page {
-            return Some(LiveUpdate::Table { seat, update: None, has_left: false });
+            return Some(LiveUpdate::Table { seat, update: None, has_moved: false });
         }
 
         // A new page also needs the hand's earlier events.
@@ -202,7 +198,8 @@ impl TableWatcher {
         self.resume.clone_from(&message.resume_token);
         self.next_level = table.level.as_ref().and_then(|level| level.next_level_time);
 
-        let has_left = self.is_seated() == Some(true) && own_seat(&self.context, &table).is_none();
+        let is_seated = |table: &pb::Table| own_seat(&self.context, table).is_some();
+        let has_moved = self.latest.as_ref().is_some_and(|before| is_seated(before) != is_seated(&table));
         let own_tables = self.own_tables.borrow_and_update().clone();
 
         let mut update = build_update(&self.context, message, &mut self.sent, &own_tables).await;
@@ -214,7 +211,7 @@ impl TableWatcher {
         }
 
         self.latest = Some(table);
-        Some(LiveUpdate::Table { seat, update: Some(update), has_left })
+        Some(LiveUpdate::Table { seat, update: Some(update), has_moved })
     }
 
     /// Returns the resume token from which a reloaded page receives this hand's events again, if `message` changes it.
