@@ -282,6 +282,8 @@ async fn dealer_is_not_ready_while_it_cannot_read_a_table_of_play() {
     for (fault, repair, cause) in cases {
         let fleet = Fleet::create().await;
         let dealer = fleet.serve();
+        // A dealer accepts no connection until it has read the staff records, which it does after logging its address.
+        eventually("the start", async || is_ready(&dealer).await).await;
 
         // The dealer's own polls meet the other faults, but nothing reads a wallet unless it is called.
         run(&fleet.database.owner_url(), fault).await;
@@ -337,6 +339,7 @@ async fn locks_a_busy_pool_and_failed_reports_leave_the_dealer_ready() {
     let mut admin = Admin::connect(&fleet.database).await;
     let dealer = fleet.serve_with(&fleet.database.dealer_url(), &["--database-connections", "2"]);
     let client = dealer.client().await;
+    eventually("the start", async || is_ready(&dealer).await).await;
 
     admin.run("REVOKE ALL ON report_cursor FROM razz_dealer").await;
     admin.run("BEGIN; LOCK wallets, staff_records, tables").await;
