@@ -75,7 +75,8 @@ test("chips stand beside each amount, hole cards have a frame, and the clock dra
 
   await room.finish(hand);
   await ann.goto(`/hands/${hand.handId}`);
-  await ann.goto((await ann.locator("#steps a", { hasText: "raises to 40" }).getAttribute("href")) ?? "");
+  await ann.locator("#steps a", { hasText: "raises to 40" }).click();
+  await shows(ann, "#caption", "raises to 40");
   assert.deepEqual(await chipCounts(), [6, 2, 4], "the replay has the same chips");
 });
 
