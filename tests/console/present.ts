@@ -145,3 +145,21 @@ test("a moved player gets a link to her new table, and not to an unrelated one",
   await room.api.takeSeat({ tableId: last, playerId: "ann", buyIn: 500n });
   await shows(ann, "#actions", "You have a seat at Last table.");
 });
+
+test("a player who is moved away from a private table gets a link to her new one", async () => {
+  const room = await Room.sandbox();
+  const ann = await newTab(await room.visitor("ann"));
+  const first = await room.tournament("cup");
+  await room.api.updateTable({ tableId: first, settings: { guests: {} }, updateMask: { paths: ["guests"] } });
+  const settings = present((await room.api.getTable({ tableId: first })).table?.settings);
+  const final = await room.table({}, { ...settings, $typeName: undefined, displayName: "<b>Final</b>" });
+  await watch(ann, first);
+
+  await room.api.leaveSeat({ tableId: first, playerId: "ann" });
+  await shows(ann, "main", /You can no longer see this table[^]*as a guest\.\s+Back to the room/);
+  await room.api.takeSeat({ tableId: final, playerId: "ann", buyIn: 500n });
+
+  await shows(ann, "#own-tables", /^You have a seat at <b>Final<\/b>\.$/);
+  await follow(ann, "<b>Final</b>");
+  await shows(ann, "h1", "<b>Final</b>");
+});

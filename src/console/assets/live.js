@@ -10,7 +10,7 @@ import { SILENCE_MS } from "./stream.js";
 import { ask, listen, page } from "./tabs.js";
 import { guardTaps } from "./taps.js";
 import { showChangedTerms } from "./terms.js";
-/** @import { Change, News } from "./stream.js" */
+/** @import { Change, News, Status } from "./stream.js" */
 
 const MAX_EVENTS = 300;
 /** How long to wait for the response to a click before showing a warning and letting the player click again. */
@@ -114,8 +114,19 @@ function reconnect() {
   askAgain();
 }
 
+/**
+ * Lists the visitor's own tables in the notice that has replaced this one.
+ * @param {Status} status
+ */
+function showOwnTables({ isListed, links }) {
+  if (!isListed || drawn.get("own-tables") === links) return;
+  drawn.set("own-tables", links);
+  byId("own-tables").innerHTML = links;
+}
+
 /** @param {News} news */
 function take(news) {
+  if (hasEnded && news.kind === "status") showOwnTables(news.status);
   if (hasEnded) return;
   if (news.kind === "signed-out") return location.reload();
   if (news.kind === "offline") return showConnection(false);

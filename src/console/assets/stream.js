@@ -7,7 +7,10 @@ import { readLines } from "./dom.js";
 
 /** @typedef {{ table: string, resume: string, attempt: number }} Watch A table page's subscription. */
 /** @typedef {{ turn?: { id: string, link: string }, deck?: SeenRoot, isUnknown?: boolean }} Seat */
-/** @typedef {{ signIn: string, millisLeft?: number, seats: Record<string, Seat | null>, isListed: boolean }} Status */
+/**
+ * @typedef {{ signIn: string, millisLeft?: number, seats: Record<string, Seat | null>, isListed: boolean,
+ *   links: string }} Status
+ */
 /**
  * @typedef {{ regions: Record<string, string>, events: string, resume: string, isFirst?: boolean, rewind?: string,
  *   hand?: number, runout?: string[], streetMs?: number }} Change

@@ -73,10 +73,7 @@ fn status_and_table_buttons(
         span.prompt.urgent[may_sit_in || advice.is_some() || moved_to.is_some()] {
             @if let Some(advice) = advice { (advice) }
             @else if moved_to.is_none() { (status_text(page, table, settings)) }
-            @if let Some(other) = other_table {
-                @let name = format::table_name(&other.table_id, other.settings.as_ref());
-                " You have a seat at " (links::table(page, &other.table_id, &name)) "."
-            }
+            @if let Some(other) = other_table { " " (own_seats::render_link(page, other)) }
         }
         div.moves {
             @if let Some(other) = moved_to {

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::table::{is_open, own_seat};
 use super::{action_bar, play, table_heading};
 use crate::console::context::PageContext;
-use crate::console::html::{felt, links};
+use crate::console::html::{felt, format, links};
 use crate::console::http::PageResult;
 use crate::pb;
 
@@ -45,6 +45,12 @@ pub async fn list_tables(page: &PageContext) -> PageResult<Vec<pb::TableSummary>
     let player_id = page.player().to_owned();
     let request = pb::ListTablesRequest { player_id, all_currencies: true, ..Default::default() };
     Ok(call!(page, tables.list_tables(request))?.tables)
+}
+
+/// Renders the sentence that links to a table at which the visitor has a seat.
+pub fn render_link(page: &PageContext, table: &pb::TableSummary) -> Markup {
+    let name = format::table_name(&table.table_id, table.settings.as_ref());
+    html! { "You have a seat at " (links::table(page, &table.table_id, &name)) "." }
 }
 
 /// Returns whether the visitor may have no seat at this table. A delayed view can show a seat that they have left.

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
+use maud::html;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -189,8 +190,11 @@ impl SharedStream {
     fn status_event(&self) -> String {
         let sign_in = alerts::sign_in_key(&self.context);
         let left = alerts::millis_until_expiry(&self.context);
-        encode_sse_event(
-            &json!({ "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed }),
-        )
+        let own_tables = self.own_tables.borrow();
+        let links = html! { @for table in own_tables.iter() { p { (own_seats::render_link(&self.context, table)) } } };
+
+        encode_sse_event(&json!({
+            "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed, "links": links.0,
+        }))
     }
 }

@@ -231,7 +231,8 @@ fn next_message_timeout(until_level_ms: Option<i64>) -> Duration {
     }
 }
 
-/// Renders the notice that replaces a table when the visitor loses access to it.
+/// Renders the notice that replaces a table when the visitor loses access to it. That also happens to a player who is
+/// moved away from a private table, so the page's script fills `#own-tables` from the status of the shared stream.
 fn render_access_lost(problem: &Problem) -> String {
     let page = html! {
         section.panel.narrow role="alert" {
@@ -239,6 +240,7 @@ fn render_access_lost(problem: &Problem) -> String {
             @if problem.kind == ProblemKind::NotFound {
                 p { "It was not found. If it is private, ask its host to add you as a guest." }
             } @else { p { (format::text(&errors::explain(problem))) } }
+            div id="own-tables" {}
             p { a href="/" { "Back to the room" } }
         }
     };
