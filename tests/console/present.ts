@@ -153,10 +153,11 @@ test("a player who is moved away from a private table gets a link to her new one
   await room.api.updateTable({ tableId: first, settings: { guests: {} }, updateMask: { paths: ["guests"] } });
   const settings = present((await room.api.getTable({ tableId: first })).table?.settings);
   const final = await room.table({}, { ...settings, $typeName: undefined, displayName: "<b>Final</b>" });
+  await room.play(first);
   await watch(ann, first);
 
   await room.api.leaveSeat({ tableId: first, playerId: "ann" });
-  await shows(ann, "main", /You can no longer see this table[^]*as a guest\.\s+Back to the room/);
+  await shows(ann, "main", /Any new seat appears here\.\s+Replay Hand 1\.\s+Back to the room/);
   await room.api.takeSeat({ tableId: final, playerId: "ann", buyIn: 500n });
 
   await shows(ann, "#own-tables", /^You have a seat at <b>Final<\/b>\.$/);

@@ -85,7 +85,7 @@ test("a visit in mid-hand and a reload have the hand's events, and a removed gue
     await eventually(async () => assert.deepEqual(await lines(tab), expected));
   }
   await room.api.updateTable({ tableId, settings: { guests: {} }, updateMask: { paths: ["guests"] } });
-  await shows(eve, "main", "You can no longer see this table");
+  await shows(eve, "main", /You can no longer see this table.*add you as a guest/s);
   await eve.reload();
   await expectFault(eve, /404/);
 });

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::stream::{BoxStream, unfold};
 use futures_util::{StreamExt, TryStreamExt};
-use maud::html;
+use maud::{Markup, html};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 use super::{SentState, WatchStream, build_update, empty_update, open_watch_stream};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
-use crate::console::html::{alerts, errors, format};
+use crate::console::html::{alerts, errors, format, links};
 use crate::console::http::PageResult;
 use crate::console::pages::table::{own_seat, render_regions};
 use crate::console::pages::{backfill, own_seats};
@@ -48,6 +48,8 @@ struct TableWatcher {
     sent: SentState,
     /// The table in the last message.
     latest: Option<pb::Table>,
+    /// Whether any message showed the visitor in a seat. The last one does not, if the visitor has left.
+    has_been_seated: bool,
     own_tables: OwnTables,
     next_level: Option<prost_types::Timestamp>,
     failures: u32,
@@ -70,6 +72,7 @@ pub fn watch_table(
         stream: None,
         sent: SentState::default(),
         latest: None,
+        has_been_seated: false,
         own_tables,
         next_level: None,
         failures: 0,
@@ -117,11 +120,31 @@ impl TableWatcher {
         let notice = if will_retry {
             json!({ "trouble": format::text(&errors::explain(problem)).0 })
         } else {
-            json!({ "end": render_access_lost(problem) })
+            json!({ "end": self.render_access_lost(problem).0 })
         };
         // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
         let seat = Some(json!({ "isUnknown": will_retry }));
         LiveUpdate::Table { seat, update: self.has_page.then_some(notice), has_moved: false }
+    }
+
+    /// Renders the notice that replaces the table. A player who is moved away from a private table loses access too, so
+    /// the page's script fills `#own-tables` from the status of the shared stream.
+    fn render_access_lost(&self, problem: &Problem) -> Markup {
+        let last_hand = self.latest.as_ref().and_then(|table| table.hand.as_ref());
+        let own_hand = last_hand.filter(|hand| self.context.plays_in(hand));
+
+        html! {
+            section.panel.narrow role="alert" {
+                h1 { "You can no longer see this table" }
+                @if problem.kind != ProblemKind::NotFound { p { (format::text(&errors::explain(problem))) } }
+                @else if self.has_been_seated {
+                    p { "It is private, and you no longer have a seat there. Any new seat appears here." }
+                    @if let Some(hand) = own_hand { p { "Replay " (links::hand(&hand.hand_id, hand.hand_number)) "." } }
+                } @else { p { "It was not found. If it is private, ask its host to add you as a guest." } }
+                div id="own-tables" {}
+                p { a href="/" { "Back to the room" } }
+            }
+        }
     }
 
     /// Reads one message from the dealer. If that yields no update, drops the stream so that the next call reconnects.
@@ -200,6 +223,7 @@ impl TableWatcher {
 
         let is_seated = |table: &pb::Table| own_seat(&self.context, table).is_some();
         let has_moved = self.latest.as_ref().is_some_and(|before| is_seated(before) != is_seated(&table));
+        self.has_been_seated |= is_seated(&table);
         let own_tables = self.own_tables.borrow_and_update().clone();
 
         let mut update = build_update(&self.context, message, &mut self.sent, &own_tables).await;
@@ -229,20 +253,4 @@ fn next_message_timeout(until_level_ms: Option<i64>) -> Duration {
         Some(-5_000..=0) => RETRY_DELAY,
         _ => IDLE_TIMEOUT,
     }
-}
-
-/// Renders the notice that replaces a table when the visitor loses access to it. That also happens to a player who is
-/// moved away from a private table, so the page's script fills `#own-tables` from the status of the shared stream.
-fn render_access_lost(problem: &Problem) -> String {
-    let page = html! {
-        section.panel.narrow role="alert" {
-            h1 { "You can no longer see this table" }
-            @if problem.kind == ProblemKind::NotFound {
-                p { "It was not found. If it is private, ask its host to add you as a guest." }
-            } @else { p { (format::text(&errors::explain(problem))) } }
-            div id="own-tables" {}
-            p { a href="/" { "Back to the room" } }
-        }
-    };
-    page.0
 }
