@@ -64,7 +64,6 @@ pub(super) async fn run(config: &ServeConfig) -> anyhow::Result<u8> {
 
 async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result<u8> {
     let ValidatedConfig { database: url, owner, keys, log_keys, old_verifier_keys, callers, receivers } = checked;
-    forgotten_config::warn_about_forgotten_config(config, &url, keys.is_some());
     if let Some(warning) = os::MISSING_PROTECTIONS {
         tracing::warn!("{warning}");
     }
