@@ -48,6 +48,7 @@ check_lints() {
     .ci/portable-test
     .ci/queue-test
     .ci/mirror-test
+    .ci/debian-test
     needs "the linters of Python, shell, JavaScript and TypeScript" npm
     .ci/lint
     .ci/lint-test
