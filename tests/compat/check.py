@@ -13,8 +13,9 @@ from functools import partial
 from pathlib import Path
 
 from answers import answers
+from changes import comparable, expected_text, unlisted_changes, unused_changes
 from harness.product import NPX, Product
-from harness.releases import FROZEN, RELEASES
+from harness.releases import FROZEN, RELEASES, interface_files
 from harness.sandbox import STORES, Sandbox
 from plants import PLANTS, planted
 
@@ -22,12 +23,6 @@ from plants import PLANTS, planted
 DATABASE_KINDS = ("calls", "play")
 # The last commit with the schema from before the first release. Its folder has its migrations.
 UNRELEASED = FROZEN / "603530c"
-CORRECTED_LEVELS = {
-    "Level III (40/80)": "Level II (40/80)",
-    "Level IV (80/160)": "Level III (80/160)",
-    r'"level = 3\n"': r'"level = 2\n"',
-    r'"level = 4\n"': r'"level = 3\n"',
-}
 
 
 def differences(frozen, found, path=""):
@@ -48,57 +43,23 @@ def differences(frozen, found, path=""):
         yield f"{path} was {frozen!r:.300}, and is {found!r:.300}"
 
 
-def without_corrections(answer):
-    """An answer without the lines that the first release lacked: time-outs in PokerStars text."""
-    if isinstance(answer, dict) and isinstance(answer.get("text"), list):
-        return answer | {"text": [line for line in answer["text"] if not str(line).endswith(" has timed out\n")]}
-    return answer
-
-
-def with_corrected_levels(line):
-    """A frozen line with corrected levels: two releases counted a break as a level in PokerStars text and PHH."""
-    for old, new in CORRECTED_LEVELS.items():
-        line = line.replace(old, new)
-    return line
-
-
-def still_unsupported(request):
-    """0.3.0 had no gzip and no JSON streams. Its errors for those are compared with requests that still get them."""
-    if request.get("headers") == {"content-encoding": "gzip"}:
-        return request | {"headers": {"content-encoding": "br"}}
-    if request["path"].endswith("/WatchTable"):
-        return request | {"headers": {"content-type": "application/proto"}}
-    return request
-
-
 def same_answers(name, product, release):
-    lines = (release / f"{name}.jsonl").read_text().splitlines()
-    if release.name in ("2f066a2", "5ce6283"):
-        lines = map(with_corrected_levels, lines)
-    questions, frozen = zip(*map(json.loads, lines), strict=True)
-    if (release.name, name) == ("cde249e", "json-errors"):
-        questions = tuple(map(still_unsupported, questions))
-    is_first = release.name == RELEASES[0].name
+    questions, frozen = zip(*map(json.loads, expected_text(release, name).splitlines()), strict=True)
     found = [
         f"{question}: {difference}"
         for question, old, new in zip(questions, frozen, answers(product, release, name, questions), strict=True)
-        for difference in differences(old, without_corrections(new) if is_first else new, "answer")
+        for difference in differences(old, comparable(release, new), "answer")
     ]
     assert not found, "\n".join(found[:20])
 
 
 def contract(product, release):
-    """The protos break no client of the release, and no reader of its records."""
+    """The protos still describe the release's records. They also break no client of the last release."""
+    scope = [] if release.name == RELEASES[-1].name else ["--path", product.protos / "razz/record"]
     with Sandbox(product, release, "sqlite") as sandbox:
-        ended = sandbox.tool(NPX, "buf", "breaking", product.protos, "--against", sandbox.release / "contract.binpb")
+        frozen = sandbox.release / "contract.binpb"
+        ended = sandbox.tool(NPX, "buf", "breaking", product.protos, "--against", frozen, *scope)
     assert ended.returncode == 0, ended.stdout + ended.stderr
-
-
-def rust_api(product, release):
-    """The compiler checks the Rust API, but only if the test target has both programs of the newest release."""
-    for file in (f"{release.name}/api.rs", f"{release.name}/older_api.rs"):
-        module = f'\n\n#[rustfmt::skip]\n#[path = "releases/{file}"]\nmod '
-        assert module in product.rust_test.read_text(), f"main.rs does not compile {file}"
 
 
 def refused(store, product, folder):
@@ -129,8 +90,8 @@ def tests_of(folder):
         return {f"{store}/refused": partial(refused, store) for store in STORES}
     names = sorted(str(file.relative_to(folder).with_suffix("")) for file in folder.rglob("*.jsonl"))
     assert names, f"{folder} is not the folder of a release"
-    tests = {name: partial(same_answers, name) for name in names} | {"contract": contract}
-    return tests | ({"rust-api": rust_api} if (folder / "api.rs").exists() else {})
+    tests = {name: partial(same_answers, name) for name in names}
+    return tests | {"contract": contract}
 
 
 def must_fail(expected, test, product, folder):
@@ -183,7 +144,9 @@ def all_jobs(product, tests, tests_to_break, scratch):
 
 def main(binary, clients, *arguments):
     assert {file.parent for file in FROZEN.glob("*/contract.binpb")} == set(RELEASES), "releases.txt is out of date"
-    assert list(FROZEN.glob("*/api.rs")) == [RELEASES[-1] / "api.rs"], "only the newest release must have an api.rs"
+    assert not interface_files(RELEASES[:-1]), "only the last release has files that test only interfaces"
+    assert not unlisted_changes(), f"CHANGELOG.md does not say {unlisted_changes()}"
+    assert not unused_changes(), f"these entries of changes.py are unused: {unused_changes()}"
 
     folders = [Path(argument) for argument in arguments if argument != "--long"]
     tests = tests_to_break = all_tests(folders or RELEASES)

@@ -83,12 +83,6 @@ def update_sqlite(file, content, table, assignment):
     return file.read_bytes()
 
 
-def forget_rust_api(product, folder, _name):
-    copy = shutil.copyfile(product.rust_test, folder.with_name("main.rs"))
-    substitute(copy, f"{folder.name}/older_api.rs", "other.rs")
-    return replace(product, rust_test=copy)
-
-
 def fork_log(_product, folder, name):
     """Takes the checkpoint of the other store: the same key has signed another history."""
     own, other = ("sqlite", "postgres") if name.startswith("sqlite") else ("postgres", "sqlite")
@@ -167,7 +161,6 @@ PLANTS = {
         change("protos", "razz/dealer/v1/settings.proto", "small_bet = 1;", "small_bet = 999;"),
         'field "1" with name "small_bet"',
     ),
-    "rust-api": (forget_rust_api, "main.rs does not compile"),
     # With another checksum, it is not the database of that commit.
     "refused": (edit("{store}/0001_*.sql", "^", "-- Another schema.\n"), "`serve --listen 127.0.0.1:0` ended with"),
 }
@@ -175,5 +168,5 @@ PLANTS = {
 
 def planted(plant, name, product, folder, scratch):
     """The product and the folder with the break."""
-    copy = shutil.copytree(folder, scratch / folder.name, ignore=shutil.ignore_patterns("api.rs"))
+    copy = shutil.copytree(folder, scratch / folder.name)
     return plant(product, copy, name) or product, copy

@@ -28,14 +28,6 @@ check_protos() {
     needs "the checks of the protos" npm
     buf format proto --exclude-path proto/google --diff --exit-code
     buf lint proto
-    buf breaking proto --against tests/compat/contract.txtpb
-
-    local scratch=$RAZZ_STAGE_RESULTS settings=proto/razz/dealer/v1/settings.proto
-    cp -r proto "$scratch"
-    sed 's/int64 small_bet = 1;/int64 small_bet = 9;/' "$settings" >"$scratch/$settings"
-    buf breaking "$scratch/proto" --against tests/compat/contract.txtpb >"$scratch/refusal" || true
-    grep -q 'field "1" with name "small_bet"' "$scratch/refusal" ||
-        { echo "FAILED: a field with a new number was accepted" && exit 1; }
 }
 
 check_rustdoc() {

@@ -18,7 +18,6 @@ class Product:
     npm_package: Path
     protos: Path = ROOT / "proto"
     deploy: Path = ROOT / "deploy"
-    rust_test: Path = ROOT / "tests/compat/main.rs"
 
     @classmethod
     def at(cls, binary, clients):

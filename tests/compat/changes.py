@@ -1,0 +1,71 @@
+"""The frozen answers that differ on purpose.
+
+The changelog is the one list of breaks and corrected results. Each entry here quotes its line there, so an answer
+cannot change without a word to users.
+"""
+
+import re
+from dataclasses import dataclass
+from fnmatch import fnmatch
+
+from harness.product import ROOT
+from harness.releases import FROZEN, RELEASES
+
+
+@dataclass(frozen=True)
+class Change:
+    changelog: str
+    # Patterns of RELEASE/TEST, such as "*/sqlite/office".
+    tests: tuple[str, ...]
+    # Each regular expression in the frozen text, and its replacement, in this order.
+    edits: dict[str, str]
+
+    def covers(self, test):
+        return any(fnmatch(test, pattern) for pattern in self.tests)
+
+
+CHANGES = [
+    Change(
+        "Breaks counted as tournament levels",
+        ("2f066a2/*", "5ce6283/*"),
+        {
+            r"Level III \(40/80\)": "Level II (40/80)",
+            r"Level IV \(80/160\)": "Level III (80/160)",
+            r'(?<="level = )3(?=\\n")': "2",
+            r'(?<="level = )4(?=\\n")': "3",
+        },
+    ),
+]
+
+
+def expected_text(release, name):
+    """The frozen questions and answers of a test, with the changes."""
+    text = (release / f"{name}.jsonl").read_text()
+    for change in CHANGES:
+        if change.covers(f"{release.name}/{name}"):
+            for old, new in change.edits.items():
+                text = re.sub(old, new, text)
+    return text
+
+
+def comparable(release, answer):
+    """Today's answer without the lines that the first release lacked: time-outs in PokerStars text."""
+    if release.name == RELEASES[0].name and isinstance(answer, dict) and isinstance(answer.get("text"), list):
+        return answer | {"text": [line for line in answer["text"] if not str(line).endswith(" has timed out\n")]}
+    return answer
+
+
+def unlisted_changes():
+    changelog = " ".join((ROOT / "CHANGELOG.md").read_text().split())
+    return [change.changelog for change in CHANGES if change.changelog not in changelog]
+
+
+def unused_changes():
+    """The edits that match nothing, for example because their release has lost its interface files."""
+    texts = {str(file.relative_to(FROZEN).with_suffix("")): file.read_text() for file in FROZEN.rglob("*.jsonl")}
+    return [
+        old
+        for change in CHANGES
+        for old in change.edits
+        if not any(change.covers(test) and re.search(old, text) for test, text in texts.items())
+    ]
