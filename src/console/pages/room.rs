@@ -134,7 +134,8 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
 }
 
 async fn render_books(page: &PageContext) -> PageResult<Markup> {
-    let books = call!(page, reports.get_books(pb::GetBooksRequest { currency: page.param("currency") }))?;
+    let request = pb::GetBooksRequest { currency: page.param("currency"), ..Default::default() };
+    let books = call!(page, reports.get_books(request))?;
     let facts = [
         ("Deposits", books.deposits),
         ("Withdrawals", books.withdrawals),
