@@ -18,7 +18,7 @@ exit codes:
   4  Refused by the dealer. What remains of the payment is refunded or queued. Another attempt needs a new id.
 
 when others move the same chips:
-  A cash-out is credited in full, whoever frees the seat. CloseTable without after_hand frees no seats.
+  A cash-out is credited in full, whoever frees the seat.
   If a player is moved or buys in again before a sync, the rest of the wallet is credited now, and the stack later.
   A sync between the two calls of a move empties the wallet, so TakeSeat fails. Use `sit` instead.
   If somebody spends a deposit before the program's buy-in, the rest is refunded, and the exit code is 4.
@@ -547,7 +547,8 @@ def parse_amount(text: str) -> int:
 
 def parse(words: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("address", help="HOST:PORT, or https://HOST:PORT")
+    parser.add_argument("address", help="HOST:PORT, or https://HOST:PORT. With a token, an address beyond loopback "
+                        "means TLS unless it begins with http://")
     parser.add_argument("file", type=Path, help="the SQLite file with the accounts")
     parser.add_argument("currency", help="a currency that only this file uses")
     parser.add_argument("--token-file", type=Path, metavar="FILE", default=os.environ.get("RAZZ_TOKEN_FILE") or None,

@@ -26,7 +26,10 @@ from .requests import build
 
 
 class {Async}Each:
-    """List methods that iterate over the items of all pages, fetching each page on demand."""
+    """List methods that iterate over the items of all pages, fetching each page on demand.
+
+    If the dealer left anything out, a list raises `RazzError` after its last item.
+    """
 
     def __init__(self, caller: {Async}Caller) -> None:
         self._caller = caller

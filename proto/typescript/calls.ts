@@ -5,15 +5,18 @@ import { getOption, isMessage } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
 import { failure, RazzError } from "./errors.js";
+import { methods } from "./gen/api.js";
 import { FieldBehavior, field_behavior } from "./gen/google/api/field_behavior_pb.js";
 import { checkHeaderSource, type HeaderSource, readHeaders } from "./headers.js";
 import { milliseconds } from "./input.js";
 import { type Connect, Link, type Token } from "./link.js";
+import { Omissions } from "./pages.js";
 import type { Remedies } from "./remedies.js";
 import { Backoff } from "./retry.js";
 import { Routes } from "./routing.js";
 import { Scope } from "./scope.js";
 import { StreamState } from "./stream-state.js";
+import { Withdrawal } from "./withdrawal.js";
 
 export interface ClientOptions {
   /** A token, or a function that returns one. The function is called again if the dealer rejects its token. */
@@ -117,17 +120,30 @@ export class Caller {
     const requestId = identify(method.input, request);
     const backoff = this.backoff();
     const scope = this.scope(options);
+    const withdrawal = Withdrawal.of(request);
     let mayHaveRun = false;
 
     try {
       for (;;) {
         try {
+          if (withdrawal) await withdrawal.prepare((read) => this.send(methods.getWallet, read, scope, deadline));
           return await this.send(method, request, scope, deadline);
         } catch (error) {
           if (!(error instanceof RazzError)) throw error;
           error.requestId = requestId;
           if ([undefined, "OUTCOME_UNKNOWN", "INTERNAL"].includes(error.reason)) mayHaveRun = true;
-          await this.pause(error, backoff.after(error), deadline, scope);
+
+          const resendMs = withdrawal?.resendAfter(error);
+          const leftMs = deadline - performance.now();
+          if (resendMs === undefined) {
+            await this.pause(error, backoff.after(error), deadline, scope);
+          } else if (leftMs > 0) {
+            await scope.sleep(Math.min(resendMs, leftMs / 2));
+          } else {
+            // As after any timeout, the caller must retry to learn the outcome.
+            mayHaveRun = true;
+            throw failure(Code.DeadlineExceeded, "other transfers kept changing the wallet");
+          }
         }
       }
     } catch (error) {
@@ -142,19 +158,19 @@ export class Caller {
     }
   }
 
-  /** Yields the items in the field `list` of every page. */
+  /** Yields the items in the field `list` of every page, and then throws if the dealer left anything out. */
   async *items(method: DescMethodUnary, list: string, request: Fields, options?: CallOptions): AsyncGenerator<unknown> {
+    const omissions = new Omissions();
+
     // Continue until there is no page token, because an empty page is not necessarily the last.
     do {
       const page = await this.call(method, request, options);
       request.pageToken = page.nextPageToken;
-
-      for (const field of ["damagedHandIds", "damagedTableIds"]) {
-        const ids: string[] = Reflect.get(page, field) ?? [];
-        if (ids.length > 0) console.warn(`a list is not complete: ${field} has ${ids.join(", ")}`);
-      }
+      omissions.onPage(page);
       yield* Reflect.get(page, list);
     } while (request.pageToken);
+
+    omissions.requireNone();
   }
 
   /** Yields a stream's messages, and reopens the stream after each error that allows a retry. */

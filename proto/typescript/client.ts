@@ -41,7 +41,10 @@ type ListMethods = {
 
 /** A client for a dealer, with a typed method for each call of the API. */
 export type Client = CallMethods & {
-  /** Iterates over the items of all pages of a list, as in `for await (const hand of client.each.listHands())`. */
+  /**
+   * Iterates over the items of all pages of a list, as in `for await (const hand of client.each.listHands())`. If the
+   * dealer left anything out, it throws a `RazzError` after the last item.
+   */
   readonly each: ListMethods;
   /**
    * Cuts the deck of every hand for a player, and resolves when the table closes. The player need not be seated yet.

@@ -6,6 +6,12 @@ import { BadRequestSchema, ErrorInfoSchema, RetryInfoSchema } from "./gen/google
 
 export type Reason = Exclude<keyof typeof ErrorReason, "UNSPECIFIED">;
 
+type Info = { reason?: string; metadata: Record<string, string> };
+
+function infoOf(cause: ConnectError): Info | undefined {
+  return cause.findDetails(ErrorInfoSchema).find(({ domain }) => domain === "razz.dealer.v1");
+}
+
 /** The error of a call that was rejected, was cancelled or timed out. */
 export class RazzError extends Error {
   override readonly name = "RazzError";
@@ -25,8 +31,7 @@ export class RazzError extends Error {
   /** Whether the command may have taken effect despite this error. */
   outcomeUnknown = false;
 
-  constructor(cause: ConnectError, description = cause.rawMessage) {
-    const info = cause.findDetails(ErrorInfoSchema).find(({ domain }) => domain === "razz.dealer.v1");
+  constructor(cause: ConnectError, description = cause.rawMessage, info = infoOf(cause)) {
     super(`${info?.reason ?? Code[cause.code]}: ${description}`, { cause });
 
     this.code = cause.code;

@@ -2,13 +2,12 @@
 
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { failure, RazzError } from "./errors.js";
-import { typeOf, wrong, wrongToken } from "./input.js";
+import { typeOf, wrongToken } from "./input.js";
 import type { Remedies } from "./remedies.js";
 import type { Scope } from "./scope.js";
 
 /** The dealer's limit on concurrent streams per connection. */
 const CALLS_PER_CONNECTION = 100;
-const HOST_AND_PORT = /^([\w.-]+|\[[\w:.]+\]):\d+\/?$/;
 
 export type Token = string | (() => string | Promise<string>);
 export type Connect = () => { transport: Transport; close?: () => void };
@@ -21,28 +20,13 @@ interface Attempt {
   transport: Transport;
   headers: Metadata;
   signal: AbortSignal;
-  /** Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame. */
-  fail(cause: unknown): RazzError;
+  /**
+   * Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame. If the server lacks
+   * the TLS that the token needs, the result is a `TypeError`, which is never retried.
+   */
+  fail(cause: unknown): Error;
   /** Aborts the attempt if it is still running, and releases its connection. A second call does nothing. */
   end(): void;
-}
-
-/** Returns the URL for an address. Its errors leave out the address, because a token may be passed in its place. */
-export function baseUrl(address: unknown): string {
-  const form = "HOST:PORT or https://HOST:PORT";
-  // Any object with a suitable `toString` works, such as a URL.
-  const text = String(address).trim();
-  try {
-    if (HOST_AND_PORT.test(text)) return new URL(`http://${text}`).href;
-    if (/^https?:\/\//.test(text)) return new URL(text).href;
-  } catch {
-    // The URL is invalid, which is reported below.
-  }
-
-  if (["String", "URL"].includes(typeOf(address))) {
-    throw new TypeError(`the address must be ${form}, such as 127.0.0.1:50051`);
-  }
-  throw wrong("address", `a string with ${form}`, address, "Options are the second argument");
 }
 
 /** Fetches and checks the token, and returns its header. */
@@ -101,7 +85,7 @@ export class Link {
       const isConnectionFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
       const isNetworkError = !error.reason && !scope.isCancelled;
       if (isConnectionFull || isNetworkError) connection.isRetired = true;
-      return scope.isCancelled ? error : this.remedies.explain(error);
+      return scope.isCancelled ? error : (this.remedies.missingTls(error) ?? this.remedies.explain(error));
     };
 
     const end = () => {

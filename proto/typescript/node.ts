@@ -3,10 +3,10 @@
 // With bundler resolution, TypeScript cannot tell Node from a browser, so both get these types.
 
 import { createGrpcTransport } from "@connectrpc/connect-node";
+import { parseAddress } from "./address.js";
 import type { ClientOptions } from "./calls.js";
 import { type Client, makeClient } from "./client.js";
 import { checkClientOptions } from "./input.js";
-import { baseUrl } from "./link.js";
 import { receiptFile } from "./receipt-file.js";
 import { Remedies } from "./remedies.js";
 import { runSandbox, type Sandbox, type SandboxOptions } from "./sandbox.js";
@@ -25,11 +25,13 @@ export interface NodeOptions extends ClientOptions {
   tls?: SecureContextOptions;
 }
 
-/** Creates a client, which connects at its first call. `address` is HOST:PORT, or https://HOST:PORT for TLS. */
+/**
+ * Creates a client, which connects at its first call. `address` is HOST:PORT, or https://HOST:PORT for TLS. With a
+ * token, HOST:PORT beyond loopback means TLS too, and http://HOST:PORT turns it off.
+ */
 export function createClient(address: string | URL = "127.0.0.1:50051", options: NodeOptions = {}): Client {
   checkClientOptions(options, "tls");
-  const url = baseUrl(address);
-  const hasTls = url.startsWith("https:");
+  const { url, hasTls, optOut } = parseAddress(address, options.token);
   if (options.tls) checkTls(options.tls);
   if (options.tls && !hasTls) throw new TypeError("with tls, the address must begin with https://");
 
@@ -37,7 +39,8 @@ export function createClient(address: string | URL = "127.0.0.1:50051", options:
     const sessionManager = new Session(url, options.tls);
     return { transport: createGrpcTransport({ baseUrl: url, sessionManager }), close: () => sessionManager.close() };
   };
-  return makeClient(connect, new Remedies(hasTls, "node"), options, receiptFile);
+  const remedies = new Remedies(hasTls, "node", options.tls ? undefined : optOut);
+  return makeClient(connect, remedies, options, receiptFile);
 }
 
 /** Starts a temporary dealer for a test. Runs the command in `RAZZ_DEALER`, or else `razz-dealer` from the PATH. */

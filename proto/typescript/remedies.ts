@@ -8,6 +8,7 @@ type Platform = "node" | "web";
 const CHECK_PORT = "check that the port is the dealer's --listen port, not its console or metrics port";
 const CERTIFICATE = "pass one that its --client-ca signed, as in tls: { ca, cert, key }";
 const ORIGIN = "allow the page's origin with --grpc-web-origin";
+const NO_TLS = /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/;
 
 /** Returns the words to add to advice about the option `tls`. The entry point for browsers lacks it, even in Node. */
 function entryPointHint(platform: Platform): string {
@@ -20,9 +21,9 @@ function remediesByCode(platform: Platform): [RegExp, string][] {
   const entry = entryPointHint(platform);
   return [
     [
-      /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/,
-      "the server did not respond with TLS. If the dealer has no TLS, remove https:// from the address" +
-        `${isNode ? ", and any tls option" : ""}. Otherwise ${CHECK_PORT}`,
+      NO_TLS,
+      "the server did not respond with TLS. If the dealer has no TLS, begin the address with http://" +
+        `${isNode ? ", and remove any tls option" : ""}. Otherwise ${CHECK_PORT}`,
     ],
     [
       /CERT_HAS_EXPIRED|CERT_NOT_YET_VALID/,
@@ -75,14 +76,31 @@ export class Remedies {
   /** The description of the last explained failure, until the dealer responds. */
   private lastFailure?: string;
 
+  /** `optOut` is the address with http://, if the client uses TLS only because it has a token. */
   constructor(
     private readonly hasTls: boolean,
     private readonly platform: Platform,
+    private readonly optOut?: string,
   ) {}
 
   onResponse(): void {
     this.hasResponse = true;
     this.lastFailure = undefined;
+  }
+
+  /** Returns the error that ends the call if the client chose TLS for its token, and the server may have none. */
+  missingTls(error: RazzError): TypeError | undefined {
+    if (!this.optOut || this.hasResponse || error.reason) return undefined;
+
+    const cause = ConnectError.from(error.cause);
+    const need = "TLS, which a token needs beyond this machine";
+    const advice = `Start the dealer with --tls-certificate, or, on a private network, use the address ${this.optOut}`;
+    if (NO_TLS.test(codesOf(cause))) return new TypeError(`the server does not use ${need}. ${advice}`, { cause });
+    if (!HIDDEN.test(cause.rawMessage)) return undefined;
+
+    // A page cannot tell a server without TLS from one that is down.
+    const otherwise = `If it has TLS, begin the address with https://, and ${ORIGIN}`;
+    return new TypeError(`the browser could not reach the dealer with ${need}. ${advice}. ${otherwise}`, { cause });
   }
 
   /** Returns `error`, or a copy with a remedy before its message. */
@@ -136,9 +154,10 @@ export class Remedies {
     }
 
     if (!CLOSED.test(text)) return undefined;
-    const guess = this.hasTls
+    let guess = this.hasTls
       ? `requires a client certificate, ${CERTIFICATE}${entryPointHint(this.platform)}`
       : "uses TLS, begin the address with https://";
+    if (this.optOut) guess += ". If it has no TLS, and the network is private, begin the address with http://";
     return (
       `the connection closed before any response. If the dealer ${guess}. Otherwise it may be restarting, or the ` +
       `port may be wrong: ${CHECK_PORT}`

@@ -4,7 +4,7 @@ import { Code } from "@connectrpc/connect";
 import type { RazzError } from "./errors.js";
 
 const FIRST_DELAY_MS = 50;
-const MAX_DELAY_MS = 2000;
+export const MAX_DELAY_MS = 2000;
 export const TRANSIENT = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
 
 /** Exponential backoff for one series of consecutive failures. */

@@ -152,7 +152,7 @@ export async function runSandbox(options: SandboxOptions, connect: (address: str
     const child = await launch(args, stdout, stderr);
     try {
       const ready = await waitUntilReady(child, stdout, stderr, timeoutMs);
-      const client = connect(ready.address);
+      const client = connect(`http://${ready.address}`);
 
       // A forgotten `close` must not keep the test runner alive.
       child.unref();

@@ -1,6 +1,7 @@
 """Follows the dealer's feed, keeps a host for each table, and tells the players what has changed."""
 
 import asyncio
+import logging
 from collections.abc import Callable
 
 import razz.dealer.v1 as razz
@@ -21,8 +22,7 @@ class Lobby:
         try:
             async with self.dealer.watch_log(from_now=True) as feed:
                 await anext(feed)  # Subscribe before listing, so that no table is missed in between.
-                async for table in self.dealer.each.list_tables(currency=CURRENCY):
-                    self.wake(table.table_id)
+                await self.wake_all()
 
                 async for message in feed:
                     if not message.entries:
@@ -36,6 +36,16 @@ class Lobby:
             for task in self.tasks.values():
                 task.cancel()
             await asyncio.gather(*self.tasks.values(), return_exceptions=True)
+
+    async def wake_all(self) -> None:
+        try:
+            async for table in self.dealer.each.list_tables(currency=CURRENCY):
+                self.wake(table.table_id)
+        except razz.RazzError as error:
+            if error.reason != "RECORD_DAMAGED":
+                raise
+            # The list has yielded all other tables, and they can play.
+            logging.error("a table is missing from the lobby: %s", error)
 
     def wake(self, table_id: str) -> None:
         if table_id not in self.hosts:

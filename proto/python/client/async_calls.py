@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import aclosing
+from functools import partial
 from inspect import isawaitable
 from time import monotonic
 from typing import Any, TypeVar
@@ -12,14 +13,18 @@ import grpc
 import grpc.aio
 from google.protobuf.message import Message
 
+from ..wallet_service_pb2 import GetWalletResponse
+from .address import parse_address
 from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled, silent
 from .headers import HeaderSource, read_headers
 from .link import Headers, Lease, Link
 from .options import Options, log_retry
+from .pages import ListState
 from .routing import Routes
 from .scope import Scope
-from .state import StreamState, turn_page
+from .state import CallState, StreamState
+from .withdrawal import GET_WALLET
 
 M = TypeVar("M", bound=Message)
 C = TypeVar("C", bound="AsyncCaller")
@@ -45,7 +50,7 @@ class AsyncStream(AsyncIterator[M]):
         self._is_reading = True
         try:
             return await anext(self._messages)
-        except (asyncio.CancelledError, RazzError):
+        except (asyncio.CancelledError, RazzError, ValueError):
             self._was_interrupted = True
             raise
         finally:
@@ -86,7 +91,8 @@ class AsyncCaller:
     ) -> None:
         """Creates a client, which connects at its first call and is then bound to that call's event loop.
 
-        address: The dealer's HOST:PORT, or https://HOST:PORT for TLS.
+        address: The dealer's HOST:PORT, or https://HOST:PORT for TLS. With a token, HOST:PORT beyond loopback means
+            TLS too, and http://HOST:PORT turns it off.
         token: A token, or a function that returns one. The function is called again if the dealer rejects its token.
         tls: TLS credentials, to trust your own CA or to present a client certificate.
         timeout: The time limit for each call in seconds, including retries.
@@ -99,7 +105,8 @@ class AsyncCaller:
         check_token(token, can_await=True)
         check_callback("on_retry", on_retry, can_await=True)
 
-        self._link = Link(address, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
+        has_token = token is not None
+        self._link = Link(parse_address(address), has_token, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
         self._options = Options(timeout, silence, callable(token), headers)
         self._token, self._token_lock = token, asyncio.Lock()
         self._on_retry = on_retry or log_retry
@@ -175,9 +182,20 @@ class AsyncCaller:
         with state.reporting_outcome():
             while True:
                 try:
-                    return await self._send(path, request, response, state.deadline, scope)
+                    await self._read_wallet(state, scope)
+                    return await self._send(path, state.request, response, state.deadline, scope)
                 except RazzError as error:
-                    await self._pause(error, state.delay_after(error, monotonic()), scope)
+                    delay = state.resend_after(error, monotonic())
+                    if delay is None:
+                        await self._pause(error, state.delay_after(error, monotonic()), scope)
+                    else:
+                        await scope.wait(partial(asyncio.sleep, delay))
+
+    async def _read_wallet(self, state: CallState, scope: Scope) -> None:
+        """Reads the wallet if the call is a withdrawal that needs its `seq`."""
+        if state.withdrawal and (request := state.withdrawal.wallet_request()):
+            response = await self._send(GET_WALLET, request, GetWalletResponse, state.deadline, scope)
+            state.withdrawal.on_wallet(response.wallet)
 
     async def _send(self, path: str, request: Message, response: type[M], deadline: float, scope: Scope) -> M:
         """Sends a unary call once, without retrying."""
@@ -196,11 +214,12 @@ class AsyncCaller:
             await self._release(lease, scope)
 
     async def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncIterator[M]:
-        has_more = True
-        while has_more:
+        state = ListState(request)
+        while state.has_more:
             page = await self._call(path, request, response, timeout)
-            has_more = turn_page(request, page)
+            state.on_page(page)
             yield page
+        state.require_complete()
 
     def _items(self, items: AsyncGenerator[M, None]) -> AsyncIterator[M]:
         """Wraps `items` so that reads after a failure raise too. Otherwise a partial list would look complete."""

@@ -10,14 +10,18 @@ from typing import Any, TypeVar
 import grpc
 from google.protobuf.message import Message
 
+from ..wallet_service_pb2 import GetWalletResponse
+from .address import Address, parse_address
 from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled
 from .headers import HeaderSource, read_headers
 from .link import Headers, Link
 from .options import Options, log_retry
+from .pages import ListState
 from .reading import Reader
 from .routing import Routes
-from .state import StreamState, turn_page
+from .state import CallState, StreamState
+from .withdrawal import GET_WALLET
 
 M = TypeVar("M", bound=Message)
 C = TypeVar("C", bound="Caller")
@@ -78,7 +82,8 @@ class Caller:
     ) -> None:
         """Creates a client, which connects at its first call.
 
-        address: The dealer's HOST:PORT, or https://HOST:PORT for TLS.
+        address: The dealer's HOST:PORT, or https://HOST:PORT for TLS. With a token, HOST:PORT beyond loopback means
+            TLS too, and http://HOST:PORT turns it off.
         token: A token, or a function that returns one. The function is called again if the dealer rejects its token.
         tls: TLS credentials, to trust your own CA or to present a client certificate.
         timeout: The time limit for each call in seconds, including retries.
@@ -89,11 +94,15 @@ class Caller:
         check_token(token, can_await=False)
         check_callback("on_retry", on_retry, can_await=False)
 
-        self._link = Link(address, tls, grpc.insecure_channel, grpc.secure_channel)
+        has_token = token is not None
+        self._link = Link(self._parse_address(address), has_token, tls, grpc.insecure_channel, grpc.secure_channel)
         self._options = Options(timeout, silence, callable(token), headers)
         self._token, self._token_lock = token, Lock()
         self._on_retry = on_retry or log_retry
         self._routes = Routes()
+
+    def _parse_address(self, address: str) -> Address:
+        return parse_address(address)
 
     def _init_from(self, other: "Caller") -> None:
         """Takes the place of `__init__` in a wrapper that shares the connections, token and options of `other`."""
@@ -158,23 +167,39 @@ class Caller:
     ) -> M:
         """Sends a unary call with retries. Setting `stop` prevents any further retry."""
         state = self._options.start_call(request, timeout, monotonic())
+        stop = stop or self._link.closed
+
         with state.reporting_outcome():
             while True:
                 try:
-                    added = read_headers(self._options.headers)
-                    with self._attempt(request) as (channel, headers):
-                        send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
-                        answer = send(request, timeout=state.deadline - monotonic(), metadata=headers + added)
-                        return self._received(answer)
+                    self._read_wallet(state)
+                    return self._send(path, state.request, response, state.deadline)
                 except RazzError as error:
-                    self._pause(error, state.delay_after(error, monotonic()), stop or self._link.closed)
+                    delay = state.resend_after(error, monotonic())
+                    if delay is None:
+                        self._pause(error, state.delay_after(error, monotonic()), stop)
+                    elif stop.wait(delay):
+                        raise cancelled() from None
+
+    def _read_wallet(self, state: CallState) -> None:
+        """Reads the wallet if the call is a withdrawal that needs its `seq`."""
+        if state.withdrawal and (request := state.withdrawal.wallet_request()):
+            state.withdrawal.on_wallet(self._send(GET_WALLET, request, GetWalletResponse, state.deadline).wallet)
+
+    def _send(self, path: str, request: Message, response: type[M], deadline: float) -> M:
+        """Sends a unary call once, without retrying."""
+        added = read_headers(self._options.headers)
+        with self._attempt(request) as (channel, headers):
+            send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
+            return self._received(send(request, timeout=deadline - monotonic(), metadata=headers + added))
 
     def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> Iterator[M]:
-        has_more = True
-        while has_more:
+        state = ListState(request)
+        while state.has_more:
             page = self._call(path, request, response, timeout)
-            has_more = turn_page(request, page)
+            state.on_page(page)
             yield page
+        state.require_complete()
 
     def _stream(self, path: str, request: Message, response: type[M], timeout: float | None) -> Stream[M]:
         state = self._options.start_stream(path, request, timeout)

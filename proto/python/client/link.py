@@ -8,6 +8,7 @@ from typing import Generic, TypeVar
 
 import grpc
 
+from .address import Address
 from .arguments import wrong_token, wrong_type
 from .errors import RazzError, cancelled, unpack
 from .proxy import channel_options
@@ -27,30 +28,10 @@ OPTIONS = (
     ("grpc.http2.max_pings_without_data", 0),
 )
 
-ADDRESS = re.compile(r"(?:(?P<scheme>https?)://)?(?P<host>[\w.-]+|\[[\w:.]+\])(?::(?P<port>\d+))?/?")
-DEFAULT_PORTS = {"http": "80", "https": "443"}
-MAX_PORT = 65_535
 TLS_USAGE = f"For your own CA, pass {CA_OPTION}. For a public CA, https:// in the address is enough"
 
 Headers = tuple[tuple[str, str], ...]
 Channel = TypeVar("Channel")
-
-
-def check_address_type(address: object) -> None:
-    if not isinstance(address, str):
-        raise wrong_type("address", "a str with HOST:PORT or https://HOST:PORT", address)
-
-
-def parse_address(address: str) -> tuple[str, bool]:
-    """Returns HOST:PORT, and whether the address asks for TLS. An address without a scheme needs a port."""
-    check_address_type(address)
-
-    if parts := ADDRESS.fullmatch(address.strip()):
-        scheme, host, port = parts.group("scheme", "host", "port")
-        port = port or DEFAULT_PORTS.get(scheme)
-        if port and int(port) <= MAX_PORT:
-            return f"{host}:{port}", scheme == "https"
-    raise ValueError("the address must be HOST:PORT or https://HOST:PORT, such as 127.0.0.1:50051")
 
 
 @dataclass(eq=False)
@@ -81,23 +62,26 @@ class Link(Generic[Channel]):
 
     def __init__(
         self,
-        address: str,
+        address: Address,
+        has_token: bool,
         tls: grpc.ChannelCredentials | None,
         insecure_channel: Callable[..., Channel],
         secure_channel: Callable[..., Channel],
     ) -> None:
-        self.target, is_https = parse_address(address)
+        self.target = address.target
+        is_tls_for_token = has_token and address.scheme is None and not address.is_on_this_machine()
+        has_tls = is_tls_for_token or address.scheme == "https"
         if tls and not isinstance(tls, grpc.ChannelCredentials):
             raise TypeError(f"{wrong_type('tls', 'channel credentials', tls)}. {TLS_USAGE}")
-        if tls and not is_https:
+        if tls and not has_tls:
             raise ValueError("with tls, the address must begin with https://")
 
         self._tls: grpc.ChannelCredentials | None = None
-        if is_https:
+        if has_tls:
             self._tls = tls or grpc.ssl_channel_credentials()
         self._insecure_channel, self._secure_channel = insecure_channel, secure_channel
         self.headers: Headers = ()
-        self.remedies = Remedies(self._tls is not None)
+        self.remedies = Remedies(has_tls, opt_out=f"http://{self.target}" if is_tls_for_token and not tls else None)
 
         self._connections: list[Connection[Channel]] = []
         # The lock is reentrant because the garbage collector can close an abandoned stream at any point.
@@ -146,8 +130,15 @@ class Link(Generic[Channel]):
             raise TypeError(f"tls: expected bytes, not a path or str, as in {CERTIFICATE_OPTION}") from error
 
     def fail(self, lease: Lease[Channel], cause: grpc.RpcError | RazzError) -> RazzError:
-        """Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame."""
+        """Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame.
+
+        Raises ValueError if the server lacks the TLS that the token needs, because no retry can change that.
+        """
         error = cause if isinstance(cause, RazzError) else unpack(cause)
+        if advice := self.remedies.missing_tls(error):
+            lease.connection.is_retired = True
+            raise ValueError(advice) from cause
+
         if self.remedies.explain(error) and error is not cause:
             error.__cause__ = cause
 

@@ -16,16 +16,23 @@ def channel_options(target: str) -> list[tuple[str, int]]:
     if not isinstance(target, str):
         raise wrong_type("target", "a str with HOST:PORT", target)
 
-    addresses = SCHEME.sub("", target).split(",")
-    is_direct = target.startswith("unix-abstract:") or all(is_local(address) for address in addresses)
+    is_direct = target.startswith("unix-abstract:") or all(is_local(address) for address in split_target(target))
     return [("grpc.enable_http_proxy", 0)] if is_direct else []
+
+
+def split_target(target: str) -> list[str]:
+    return SCHEME.sub("", target).split(",")
+
+
+def host_of(address: str) -> str:
+    with_port = re.fullmatch(r"(?P<host>\[.*\]|[^:]*):\w+", address)
+    host = with_port["host"] if with_port else address
+    return host.strip("[]").lower()
 
 
 def is_local(address: str) -> bool:
     """Returns whether `address` is this machine. Does no DNS lookup, since often only the proxy can resolve names."""
-    with_port = re.fullmatch(r"(?P<host>\[.*\]|[^:]*):\w+", address)
-    host = with_port["host"] if with_port else address
-    host = host.strip("[]").removesuffix(".").lower()
+    host = host_of(address).removesuffix(".")
 
     try:
         ip = parse_ip(host)

@@ -9,12 +9,13 @@ from .errors import RazzError
 CA_OPTION = 'tls=grpc.ssl_channel_credentials(razz.read_pem("ca.pem"))'
 CERTIFICATE_OPTION = "tls=grpc.ssl_channel_credentials(ca, key, certificate), each from razz.read_pem(path)"
 CHECK_PORT = "check that the port is the dealer's --listen port, not its console or metrics port"
+NO_TLS = "WRONG_VERSION_NUMBER"
 
 # Patterns for gRPC's text, which differs between versions, and their remedies. The first match applies.
 REMEDIES = (
     (
-        "WRONG_VERSION_NUMBER",
-        "the server did not respond with TLS. If the dealer has no TLS, remove https:// from the address, and any "
+        NO_TLS,
+        "the server did not respond with TLS. If the dealer has no TLS, begin the address with http://, and remove any "
         "{tls} option. Otherwise {port}",
     ),
     (
@@ -59,14 +60,25 @@ class Remedies:
     # How the remedies name the TLS options. A program with a command line puts its own options here.
     tls_option, ca_option, certificate_option = "tls", CA_OPTION, CERTIFICATE_OPTION
 
-    def __init__(self, has_tls: bool) -> None:
-        self._has_tls = has_tls
+    def __init__(self, has_tls: bool, opt_out: str | None) -> None:
+        """`opt_out` is the address with http://, if the client uses TLS only because it has a token."""
+        self._has_tls, self._opt_out = has_tls, opt_out
         self._has_response = False
         # The message of the last explained failure, until the dealer responds.
         self._last_failure: str | None = None
 
     def on_response(self) -> None:
         self._has_response, self._last_failure = True, None
+
+    def missing_tls(self, error: RazzError) -> str | None:
+        """Returns what to do if the client chose TLS for its token, and the server has none."""
+        is_first_contact = not self._has_response and not error.reason
+        if not self._opt_out or not is_first_contact or NO_TLS not in error.message:
+            return None
+        return (
+            "the server does not use TLS, which a token needs beyond this machine. Start the dealer with "
+            f"--tls-certificate, or, on a private network, use the address {self._opt_out}"
+        )
 
     def explain(self, error: RazzError) -> bool:
         """Puts a remedy before the message of `error` if there is one, and returns whether there is."""
@@ -113,6 +125,8 @@ class Remedies:
             guess = "requires a client certificate, pass one that its --client-ca signed, as in {certificate}"
         else:
             guess = "uses TLS, begin the address with https://"
+        if self._opt_out:
+            guess += ". If it has no TLS, and the network is private, begin the address with http://"
         return (
             f"the connection closed before any response. If the dealer {guess}. Otherwise it may be restarting, or "
             "the port may be wrong: {port}"

@@ -158,7 +158,7 @@ class Sandbox:
             while not (ready := self._process.poll()):
                 time.sleep(POLL_SECONDS)
             self.address, self.verifier_key, self.console_url = ready
-            self.client = Client(self.address, token=token)
+            self.client = Client(f"http://{self.address}", token=token)
         except BaseException:
             self._process.stop()
             raise
@@ -200,7 +200,7 @@ class AsyncSandbox:
             while not (ready := self._process.poll()):
                 await asyncio.sleep(POLL_SECONDS)
             self.address, self.verifier_key, self.console_url = ready
-            self.client = AsyncClient(self.address, token=self._token)
+            self.client = AsyncClient(f"http://{self.address}", token=self._token)
         except BaseException:
             await self._stop()
             raise

@@ -1,9 +1,8 @@
-"""The retry, pagination and resume logic of calls and streams.
+"""The retry and resume logic of calls and streams.
 
 It does no I/O and reads no clock, so the blocking and the async client share it.
 """
 
-import logging
 import math
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -12,9 +11,11 @@ from typing import Any
 from google.protobuf.message import Message
 from grpc import StatusCode
 
+from ..wallet_service_pb2 import WithdrawRequest
 from .errors import RazzError
 from .requests import identify
 from .retry import Backoff
+from .withdrawal import Withdrawal
 
 
 def within(delay: float | None, seconds_left: float) -> float | None:
@@ -33,6 +34,24 @@ class CallState:
         self._request_id = identify(request)
         self._may_have_run = False
 
+        self.withdrawal: Withdrawal | None = None
+        if isinstance(request, WithdrawRequest) and not request.HasField("expected_seq"):
+            self.withdrawal = Withdrawal(request)
+        # The message that each attempt sends.
+        self.request: Message = self.withdrawal.request if self.withdrawal else request
+
+    def resend_after(self, error: RazzError, now: float) -> float | None:
+        """Returns the seconds to wait before resending a withdrawal, or None if the error is one for the caller."""
+        delay = self.withdrawal.resend_after(error) if self.withdrawal else None
+        if delay is None:
+            return None
+
+        if now >= self.deadline:
+            # As after any timeout, the caller must retry to learn the outcome.
+            self._may_have_run = True
+            raise RazzError(StatusCode.DEADLINE_EXCEEDED, "other transfers kept changing the wallet") from None
+        return min(delay, (self.deadline - now) / 2)
+
     def delay_after(self, error: RazzError, now: float) -> float | None:
         """Returns the seconds to wait before retrying, or None to give up."""
         error.request_id = self._request_id
@@ -49,15 +68,6 @@ class CallState:
             error.request_id = self._request_id
             error.outcome_unknown = self._may_have_run and self._request_id is not None
             raise
-
-
-def turn_page(request: Any, page: Any) -> bool:
-    """Points `request` at the next page, and returns whether there is one. A short or empty page is not the end."""
-    for field in ("damaged_hand_ids", "damaged_table_ids"):
-        if ids := getattr(page, field, None):
-            logging.getLogger("razz").warning("a list is not complete: %s has %s", field, ", ".join(ids))
-    request.page_token = page.next_page_token
-    return bool(request.page_token)
 
 
 class StreamState:

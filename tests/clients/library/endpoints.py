@@ -105,7 +105,7 @@ class Endpoints:
             "metrics": plain["url"],
             "tls": tls["address"],
             "tls_console": tls["console"],
-            "renamed": self.serve_tls("renamed", "renamed")["address"],
+            "renamed": self.serve_tls("renamed", "renamed", "--trust-callers")["address"],
             "expired": self.serve_tls("expired", "expired")["address"],
             "mutual": self.serve_tls("mutual", "tls", "--client-ca=ca.pem")["address"],
             "unused": f"127.0.0.1:{unused.getsockname()[1]}",

@@ -42,7 +42,7 @@ const ADD_CERTIFICATE = /client certificate.*tls: \{ ca, cert, key \}/;
 const WRONG_PORT = /--listen port, not its console or metrics port/;
 const CONNECTIONS: [scheme: string, server: string, remedy: RegExp, tls?: object][] = [
   ["http", "tls", ADD_HTTPS],
-  ["https", "plain", /remove https:\/\//],
+  ["https", "plain", /begin the address with http:\/\//],
   ["https", "tls", ADD_CA],
   ["https", "tls", ADD_CA, { ca: read("other-ca.pem") }],
   ["https", "tls", ADD_CA, { caFile: path("ca.pem") }],

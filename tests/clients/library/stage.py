@@ -99,6 +99,8 @@ class Stage:
             "folder": str(self.folder),
             "ca": (self.folder / "server.pem").read_text(),
             "staff": self.token("staff", "platform", "cashier", "operator"),
+            "cashier": self.token("cashier", "cashier"),
+            "operator": self.token("operator", "operator"),
             "auditor": self.token("auditor", "auditor"),
             "player": self.token("player", "player"),
             "leaked": self.token("leaked", "auditor"),

@@ -108,7 +108,7 @@ class Programs(Scene):
         lost, programs = self.pledges(), start_both()
         eventually("new pledges", lambda: not self.pledges() & lost)
         hands.append(self.play(2))
-        self.dealer.close_table(table_id=self.table)
+        self.dealer.close_table(table_id=self.table, after_hand=True)
         for program in programs:
             self.assertEqual((program.communicate()[0], program.returncode), ("", 0))
         self.assertEqual(len(self.file.read_text().splitlines()), 10)

@@ -19,7 +19,6 @@ from uuid import uuid4
 
 import razz.dealer.v1 as razz
 from grpc import StatusCode, ssl_channel_credentials
-from razz.dealer.v1.client.state import turn_page
 from stage import PATIENCE_SECONDS, eventually
 
 
@@ -228,11 +227,6 @@ class Library(unittest.TestCase):
         request = razz.ListHandsRequest(filter=razz.HandFilter(player_id=self.player), page_size=1)
         self.assertFalse(self.direct.list_hands(request).hands)
         self.assertEqual([hand.hand_id for hand in self.direct.each.list_hands(request)], [played])
-
-    def test_damage_in_a_page_is_logged(self) -> None:
-        with self.assertLogs("razz", "WARNING") as logs:
-            turn_page(razz.ListHandsRequest(), razz.ListHandsResponse(damaged_hand_ids=["one", "two"]))
-        self.assertIn("one, two", logs.output[0])
 
     def test_watchers_miss_nothing(self) -> None:
         client, table = self.client("faulty", silence=0.5), self.table()

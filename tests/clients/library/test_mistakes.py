@@ -34,7 +34,7 @@ WRONG_PORT = "--listen port, not its console or metrics port"
 # The scheme, the server, the files for `ssl_channel_credentials`, and the remedy.
 CONNECTIONS = [
     ("http", "tls", "", ADD_HTTPS),
-    ("https", "plain", "", "remove https://"),
+    ("https", "plain", "", "begin the address with http://"),
     ("https", "tls", "", ADD_CA),
     ("https", "tls", "other-ca.pem", ADD_CA),
     ("https", "renamed", "ca.pem", "for another host name"),

@@ -99,6 +99,14 @@ class Dealer:
         self.restart()
 
 
+def without_seq(path: str, request: bytes) -> bytes:
+    if not path.endswith("/Withdraw"):
+        return request
+    withdrawal = razz.WithdrawRequest.FromString(request)
+    withdrawal.ClearField("expected_seq")
+    return withdrawal.SerializeToString()
+
+
 class Proxy(grpc.GenericRpcHandler):
     """`on_step` gets steps such as "after Deposit". If it returns True, the request or its answer is lost."""
 
@@ -134,7 +142,7 @@ class Proxy(grpc.GenericRpcHandler):
             if context.is_active() and self.step(f"{when} {method}"):
                 context.abort(grpc.StatusCode.UNAVAILABLE, "the connection broke")
 
-        if is_write := method not in ("WatchLog", "GetTable", "ListWallets", "ListTransfers"):
+        if is_write := method not in ("WatchLog", "GetTable", "GetWallet", "ListWallets", "ListTransfers"):
             self.requests.append((path, request))
             step("before")
         with self.lock:
@@ -153,8 +161,8 @@ class Proxy(grpc.GenericRpcHandler):
             context.abort(error.code(), error.details())
 
     def send_late(self, method: str = "") -> list[grpc.StatusCode]:
-        """Delivers a copy of each earlier request."""
-        chosen = [(path, request) for path, request in self.requests if path.endswith(method)]
+        """Delivers a copy of each earlier request. Withdrawals lose `expected_seq`, as if an old library sent them."""
+        chosen = [(path, without_seq(path, request)) for path, request in self.requests if path.endswith(method)]
         return [self.dealer.channel.unary_unary(path).future(request, metadata=self.dealer.metadata).code()
                 for path, request in chosen]
 

@@ -7,6 +7,7 @@ import unittest
 from collections.abc import Callable
 from contextlib import AbstractContextManager, closing, suppress
 from functools import partial
+from itertools import cycle
 from typing import Any
 
 import razz.dealer.v1 as razz
@@ -25,7 +26,7 @@ class Callers(Scene):
     uses_tokens = True
 
     def new_table(self, **more: Any) -> str:
-        return super().new_table(self_service=True, **more)
+        return super().new_table(self_service=True, time_to_act={"seconds": 600}, **more)
 
     def setUp(self) -> None:
         super().setUp()
@@ -91,7 +92,9 @@ class Callers(Scene):
         self.call("sit p ann 400 TABLE")
         self.leave()
         self.seat(self.ann, 200)
-        with self.proxy.stepping(lambda step: step == "before Withdraw" and self.top_up(self.ann, 1)):
+        # The library resends a withdrawal whose wallet has changed. She races only the first attempt of each.
+        firsts = cycle([True, False])
+        with self.proxy.stepping(lambda step: step == "before Withdraw" and next(firsts) and self.top_up(self.ann, 1)):
             self.call("sync", 0, "ann 197")
         self.settles_at(797, 0, 203)
 

@@ -18,10 +18,11 @@ from google.protobuf.message import Message
 
 from ...log_entry_pb2 import WatchLogResponse
 from ...wallet_service_pb2 import DepositRequest, WithdrawRequest
+from ..address import Address, check_address_type, parse_address
 from ..calls import M
 from ..errors import RazzError
-from ..link import check_address_type
 from ..methods import Client
+from ..proxy import SCHEME
 from ..reasons import Reason
 from ..retry import FIRST_DELAY, MAX_DELAY, TRANSIENT
 from ..text_files import read_pem, read_text
@@ -74,15 +75,16 @@ class Dealer(Client):
         self, address: str, *, token: Callable[[], str] | None = None, tls: grpc.ChannelCredentials | None = None
     ) -> None:
         """Creates a client. `address` may also be a gRPC target, such as `ipv4:10.0.0.1:50051,10.0.0.2:50051`."""
-        check_address_type(address)
-        is_url = re.match("https?://", address)
+        self._bare_scheme = "https" if tls else None
+        super().__init__(address, token=token, tls=tls, timeout=ATTEMPT_SECONDS, on_retry=renew_token_only)
 
-        # `Client` does not accept every gRPC target, so it gets a placeholder, which is then replaced.
-        placeholder = "https://localhost" if tls else "http://localhost"
-        url = address if is_url else placeholder
-        super().__init__(url, token=token, tls=tls, timeout=ATTEMPT_SECONDS, on_retry=renew_token_only)
-        if not is_url:
-            self._link.target = address
+    def _parse_address(self, address: str) -> Address:
+        check_address_type(address)
+        if not re.match("https?://", address):
+            return Address(address, self._bare_scheme)
+
+        scheme, _, target = address.partition("://")
+        return Address(target, scheme) if SCHEME.match(target) else parse_address(address)
 
     def _call(
         self, path: str, request: Message, response: type[M], timeout: float | None, stop: Event | None = None
@@ -166,7 +168,8 @@ class TournamentDealer(Dealer):
 
 def add_access_options(parser: argparse.ArgumentParser) -> None:
     """Adds the address argument and the access options that `connect` reads."""
-    parser.add_argument("address", help="the dealer, as in 127.0.0.1:50051, or https://HOST:PORT for TLS")
+    parser.add_argument("address", help="the dealer, as in 127.0.0.1:50051, or https://HOST:PORT for TLS. With a "
+                        "token, an address beyond loopback means TLS unless it begins with http://")
     group = parser.add_argument_group("access")
     group.add_argument("--token-file", type=Path, metavar="FILE", help="a token with the roles platform and cashier")
     group.add_argument("--ca", type=Path, metavar="FILE", help="use TLS, and trust the authorities in this PEM file")

@@ -1,0 +1,49 @@
+"""Supplies `expected_seq` for a withdrawal, so that a delayed attempt cannot be booked after a rejection."""
+
+import random
+from copy import copy
+
+from ..wallet_service_pb2 import GetWalletRequest, Wallet, WithdrawRequest
+from .errors import RazzError
+from .retry import MAX_DELAY
+
+GET_WALLET = "/razz.dealer.v1.WalletService/GetWallet"
+FIRST_SPREAD = 0.01
+
+
+class Withdrawal:
+    """The state of a withdrawal whose caller has set no `expected_seq`.
+
+    Every attempt has the same `request_id`. The dealer recognises a retry whatever its `expected_seq` is, so the
+    payment is booked at most once. Each role that may withdraw from a wallet may also read it.
+    """
+
+    def __init__(self, request: WithdrawRequest) -> None:
+        # The original stays without `expected_seq`, because a subclass of the client may send it again.
+        self.request = copy(request)
+        self._can_send_seq = True
+        self._spread = FIRST_SPREAD
+
+    def wallet_request(self) -> GetWalletRequest | None:
+        """Returns the read that must precede the next attempt, if there is one."""
+        if self.request.HasField("expected_seq") or not self._can_send_seq:
+            return None
+        return GetWalletRequest(player_id=self.request.player_id, currency=self.request.currency)
+
+    def on_wallet(self, wallet: Wallet) -> None:
+        self.request.expected_seq = wallet.seq
+
+    def resend_after(self, error: RazzError) -> float | None:
+        """Returns the seconds to wait before resending, or None unless our `expected_seq` has caused the error."""
+        is_about_seq = error.reason in ("WALLET_CHANGED", "UPGRADE_NOT_FINISHED")
+        if not is_about_seq or not self.request.HasField("expected_seq"):
+            return None
+
+        self.request.ClearField("expected_seq")
+        # Dealers refuse the field while they may share the database with one that would ignore it.
+        self._can_send_seq = error.reason != "UPGRADE_NOT_FINISHED"
+
+        # Concurrent withdrawals from one wallet reject each other, until random delays have spread them out.
+        delay = random.uniform(0, self._spread)
+        self._spread = min(2 * self._spread, MAX_DELAY)
+        return delay
