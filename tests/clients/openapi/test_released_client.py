@@ -1,4 +1,4 @@
-"""Checks what users of the OpenAPI file of 0.4.0 rely on. That release's files come from git."""
+"""Checks what users of the OpenAPI file of the last release rely on. That release's files come from git."""
 
 import json
 import subprocess
@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from sandbox import PATHS, PUBLISHED, ROOT
 
-RELEASE = "380791b5"
+RELEASE = (ROOT / "tests/compat/releases.txt").read_text(encoding="utf-8").splitlines()[-1].split()[0]
 FILE = "docs/api/openapi.json"
 TESTS = "tests/clients/openapi"
 

@@ -16,7 +16,8 @@ from sandbox import DEALER, TIMEOUT_SECONDS, Api, run_tokens, schema, start_sand
 
 
 def change_seats(api, connect):
-    game = Game(api, CASH | {"rake": {"amount": "1", "step": "20", "caps": [{"playerCount": 2, "maxRake": "3"}]}})
+    caps = [{"playerCount": count, "maxRake": "3"} for count in range(2, 9)]
+    game = Game(api, CASH | {"rake": {"amount": "1", "step": "20", "caps": caps}})
     for call in ("AddChips", "Withdraw", "SitOut", "SitIn", "SetConnected"):
         game.call(call)
     game.call("SetConnected", connected=True)

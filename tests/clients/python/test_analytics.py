@@ -38,11 +38,15 @@ def play(client: razz.Client, table: str, number: int) -> razz.Hand:
     return hand
 
 
+# Only a hand of two players reaches its cap.
+CAPS = [razz.RakeCap(player_count=count, max_rake=5 if count == 2 else 10**9) for count in range(2, 9)]
+
+
 def full_table(client: razz.Client, currency: str, buy_in: int) -> str:
     table = str(uuid4())
     client.create_table(table_id=table, settings=razz.TableSettings(
         currency=currency, stakes=razz.Stakes(small_bet=20, ante=4),
-        rake=razz.Rake(amount=1, step=10, caps=[razz.RakeCap(player_count=2, max_rake=5)]),
+        rake=razz.Rake(amount=1, step=10, caps=CAPS),
         rules=razz.HouseRules(preset=razz.RULES_PRESET_FULL_TILT, open_all_in_hands=True)))
     for player in ROOM[currency]:
         client.take_seat(table_id=table, player_id=player, buy_in=buy_in)

@@ -1,7 +1,6 @@
 """The director waits while play is stopped, and then finishes its tournament.
 
-`tests/clients/run director` runs `EveryRelease` with the director and the library of 0.4.0. That library cannot stop
-play, so these tests use the command line.
+`tests/clients/run director` runs these tests with the director and the library of the last release.
 """
 
 import time
@@ -56,7 +55,7 @@ class StoppedRoom(DirectedRoom):
         return output
 
 
-class EveryRelease(StoppedRoom):
+class Stops(StoppedRoom):
     def test_a_tournament_that_is_created_during_a_stop_begins_after_it(self) -> None:
         def trouble(step: str, _: Any) -> None:
             if step.startswith("after UpdateTable start"):
@@ -104,8 +103,6 @@ class EveryRelease(StoppedRoom):
 
         self.check_bubble(self.direct(4, BUBBLE, trouble))
 
-
-class ThisRelease(StoppedRoom):
     def test_hand_for_hand_sends_no_deal_during_a_stop_and_reads_once_a_second(self) -> None:
         self.actions = [self.stop_play, lambda: None, self.resume_play]
         self.direct(4, BUBBLE, lambda *_: None)

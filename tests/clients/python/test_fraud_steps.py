@@ -80,7 +80,7 @@ class Steps(unittest.TestCase):
     def test_winnings_at_a_closed_table_and_in_an_open_hand_return_to_the_victim_once(self):
         closed, playing = (self.new_table(currency, "ann", "rita") for currency in LOSSES)
         self.let_ann_lose_one_small_bet(self.client.deal(table_id=closed, hand_number=1).hand)
-        self.client.close_table(table_id=closed)
+        self.client.close_table(table_id=closed, after_hand=True)
         open_hand = self.client.deal(table_id=playing, hand_number=1).hand
 
         self.follow(FREEZE)
@@ -94,14 +94,14 @@ class Steps(unittest.TestCase):
 
         self.assertEqual((closed in seats, playing in seats), (False, True))
         self.assertEqual(self.balances("rita"), dict.fromkeys(LOSSES, STACK))
-        self.assertEqual(self.balances("ann"), LOSSES)
+        # The close has cashed Ann out in the default currency. Her stack in the other one is still at the table.
+        self.assertEqual(self.balances("ann"), LOSSES | {"": STACK})
         self.assertCountEqual(re.findall(r"\b(ann|rita)\b", payments), len(LOSSES) * ["ann", "rita"], payments)
         with self.assertRaisesRegex(razz.RazzError, "PLAYER_SUSPENDED"):
             self.client.withdraw(player_id="rita", amount=STACK)
 
-    def test_the_steps_for_an_erasure_list_a_seat_at_a_closed_table(self):
+    def test_the_steps_for_an_erasure_list_a_seat_in_a_named_currency(self):
         table_id = self.new_table("eur", "u17")
-        self.client.close_table(table_id=table_id)
 
         output = self.follow(blocks("operate/erase-a-player.md", "Handle the request")[0])
 

@@ -1,14 +1,9 @@
-"""Tests seamless.py against RAZZ_DEALER while staff seize chips and refund the victims.
+"""Tests seamless.py against RAZZ_DEALER while staff seize chips and refund the victims."""
 
-RAZZ_RELEASED_SEAMLESS says that PYTHONPATH has the program of 4bdff03c, which does not know seizures.
-"""
-
-import os
 import unittest
 
 from seamless_rig import PROGRAM, Scene
 
-IS_RELEASED = "RAZZ_RELEASED_SEAMLESS" in os.environ
 FUNDS, STACK, PART = 1000, 400, 150
 ACCOUNT = FUNDS - STACK
 
@@ -59,15 +54,13 @@ class Seizures(Scene):
         self.assertNotIn("queued:", self.call("sync"))
         self.assertEqual(self.chips("returns"), (ACCOUNT, 0, 0))
 
-    def test_only_the_released_program_repeats_its_warning(self):
+    def test_a_seizure_gives_one_warning(self):
         self.freeze_seated_player("max")
         self.seize("max", STACK)
 
         outputs = [self.call("sync"), self.call("sync")]
 
-        released = [f"warning: another cashier has withdrawn {STACK} chips from the wallet of max\n"] * 2
-        current = [f"warning: staff have seized {STACK} chips from the wallet of max\n", ""]
-        self.assertEqual(outputs, released if IS_RELEASED else current)
+        self.assertEqual(outputs, [f"warning: staff have seized {STACK} chips from the wallet of max\n", ""])
 
     def test_the_reference_alone_makes_no_seizure(self):
         self.call(f"sit p ann {STACK} TABLE")
