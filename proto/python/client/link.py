@@ -11,7 +11,7 @@ import grpc
 from .address import Address
 from .arguments import wrong_token, wrong_type
 from .errors import RazzError, cancelled, unpack
-from .proxy import channel_options
+from .proxy import channel_options, split_target
 from .remedies import CA_OPTION, CERTIFICATE_OPTION, Remedies
 
 # The dealer's limit on concurrent streams per connection.
@@ -120,7 +120,12 @@ class Link(Generic[Channel]):
             return Lease(connection, headers)
 
     def _open(self) -> Channel:
-        options = (*OPTIONS, *channel_options(self.target))
+        options: list[tuple[str, int | str]] = [*OPTIONS, *channel_options(self.target)]
+        # gRPC would send a whole list of addresses as the host, which HTTP/2 servers reject.
+        first, *others = split_target(self.target)
+        if others and not self.target.startswith("unix"):
+            options.append(("grpc.default_authority", first))
+
         if not self._tls:
             return self._insecure_channel(self.target, options)
         try:

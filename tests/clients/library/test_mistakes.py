@@ -230,6 +230,14 @@ class AsyncMistakes(Mistakes):
 
 
 class Director(unittest.TestCase):
+    def test_a_target_may_list_several_addresses(self) -> None:
+        target = f"ipv4:{ADDRESSES['unused']},{ADDRESSES['plain']}"
+
+        with directing.Dealer(target, token=lambda: TOKEN) as dealer:
+            info = dealer.get_server_info(timeout=PATIENCE_SECONDS)
+
+        self.assertEqual(info.caller_name, "shop")
+
     def test_remedies_name_the_command_line_options(self) -> None:
         parser = argparse.ArgumentParser()
         directing.add_access_options(parser)
