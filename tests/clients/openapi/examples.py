@@ -104,6 +104,7 @@ def example(api, call):
         game.call("SuspendPlayer")
 
     special = {
+        "CloseTable": {"afterHand": True},
         "CreateTable": {"tableId": str(uuid4())},
         "GetStatement": {"playerId": game.values["playerId"]},
         "ListSessions": {"playerId": game.values["playerId"]},
