@@ -5,6 +5,7 @@ check.py BINARY CLIENTS [--long] [FOLDER...]
 
 import hashlib
 import json
+import subprocess
 import sys
 import tempfile
 import traceback
@@ -55,10 +56,9 @@ def same_answers(name, product, release):
 
 def contract(product, release):
     """The protos still describe the release's records. They also break no client of the last release."""
-    scope = [] if release.name == RELEASES[-1].name else ["--path", product.protos / "razz/record"]
-    with Sandbox(product, release, "sqlite") as sandbox:
-        frozen = sandbox.release / "contract.binpb"
-        ended = sandbox.tool(NPX, "buf", "breaking", product.protos, "--against", frozen, *scope)
+    scope = [] if release.name == RELEASES[-1].name else ["--path", "razz/record"]
+    command = [NPX, "buf", "breaking", "--against", release.resolve() / "contract.binpb", *scope]
+    ended = subprocess.run(command, cwd=product.protos, capture_output=True, text=True, timeout=600)
     assert ended.returncode == 0, ended.stdout + ended.stderr
 
 

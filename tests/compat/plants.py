@@ -158,7 +158,7 @@ PLANTS = {
     "typescript": (change("npm_package", "gen/common.js", "timestampDate, ", ""), "exports.timestampDate is missing"),
     "typescript-types": (change("npm_package", "gen/calls.d.ts", r"silenceMs\?", "quietMs?"), "'silenceMs' does not"),
     "contract": (
-        change("protos", "razz/dealer/v1/settings.proto", "small_bet = 1;", "small_bet = 999;"),
+        change("protos", "razz/record/v1/settings.proto", "small_bet = 1;", "small_bet = 999;"),
         'field "1" with name "small_bet"',
     ),
     # With another checksum, it is not the database of that commit.
