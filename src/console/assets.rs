@@ -32,6 +32,7 @@ pub(super) fn response_for(path: &str) -> Option<Response> {
         "/assets/runout.js" => (SCRIPT, include_str!("assets/runout.js")),
         "/assets/taps.js" => (SCRIPT, include_str!("assets/taps.js")),
         "/assets/terms.js" => (SCRIPT, include_str!("assets/terms.js")),
+        "/assets/visitor.js" => (SCRIPT, include_str!("assets/visitor.js")),
         "/assets/replay.js" => (SCRIPT, include_str!("assets/replay.js")),
         "/assets/reports.js" => (SCRIPT, include_str!("assets/reports.js")),
         "/assets/sign-in.js" => (SCRIPT, include_str!("assets/sign-in.js")),

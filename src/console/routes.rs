@@ -67,6 +67,7 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
     match (is_post, &segments[..]) {
         (GET, []) => room::page(page).boxed(),
         (GET, ["events"]) => std::future::ready(live::shared::open_stream(page)).boxed(),
+        (GET, ["visitor"]) => std::future::ready(Ok(sign_in::identify_visitor(page))).boxed(),
         (GET, ["search"]) => search::page(page).boxed(),
         (GET, &["tables", id]) => table::page(page, id).boxed(),
         (GET, &["tables", id, "events"]) => live::stream_table(page, id).boxed(),

@@ -1,6 +1,7 @@
 // Notifies the player of their turns and of their token's expiry, on every page.
 
 import "./awake.js";
+import "./visitor.js";
 import { byId, here, stopwatch, stored } from "./dom.js";
 import { listen } from "./tabs.js";
 /** @import { News, Status } from "./stream.js" */

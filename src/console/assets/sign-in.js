@@ -49,6 +49,9 @@ function takeToken() {
   return true;
 }
 
+// Signing out leads here, so `visitor.js` in the other tabs must check whether their visitor is still signed in.
+new BroadcastChannel("razz-visitor").postMessage("");
+
 addEventListener("hashchange", takeToken);
 if (!takeToken()) {
   if (check) void send({});

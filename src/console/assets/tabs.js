@@ -64,10 +64,7 @@ function receive(message) {
   if (message.kind === "lead") return accept(message.leader);
   if (message.kind === "leave") return message.page === leader.page ? claim() : forget(message.page);
   if (message.kind !== "update") lastStatus = message;
-  if (message.kind === "signed-out") {
-    isSignedOut = true;
-    leave();
-  }
+  if (message.kind === "signed-out") stopListening();
   for (const listener of listeners) listener(message);
 }
 
@@ -143,6 +140,12 @@ function leave() {
   channel = undefined;
   stream.abort();
   leader = { page: "", term: 0, isHidden: false };
+}
+
+/** Ends this tab's stream, and its share of another tab's, for good. */
+export function stopListening() {
+  isSignedOut = true;
+  leave();
 }
 
 /** @param {(news: News) => void} listener */

@@ -15,7 +15,7 @@ pub fn render(page: &PageContext) -> Markup {
         link rel="stylesheet" href="/assets/alerts.css";
         @if plays { label { input id="sound" type="checkbox"; " Play a sound on my turn" } }
         div id="alerts" aria-live="polite" data-sign-in=(sign_in_key(page)) data-left=[millis_until_expiry(page)]
-            data-plays[plays] {
+            data-visitor=(visitor_key(page)) data-plays[plays] {
             p id="turns" {}
             p.warn id="unwatched" {}
             p.warn id="expiry" hidden { span id="expiry-text" {} button id="expiry-seen" type="button" { "OK" } }
@@ -30,6 +30,16 @@ pub fn sign_in_key(page: &PageContext) -> String {
     let caller = &page.caller;
     let end = caller.expire_time.unwrap_or_default().seconds;
     hex::encode(format!("{} {:?} {end}", caller.caller_name, caller.caller_roles))
+}
+
+/// Returns a key that identifies the visitor, for `visitor.js`. It stays the same with a renewed token, so that a
+/// renewal does not clear a form in another tab. It is empty if nobody has to sign in.
+pub fn visitor_key(page: &PageContext) -> String {
+    let caller = &page.caller;
+    if caller.caller_name.is_empty() {
+        return String::new();
+    }
+    hex::encode(format!("{} {} {:?}", caller.caller_name, caller.player_id, caller.caller_roles))
 }
 
 pub fn millis_until_expiry(page: &PageContext) -> Option<i64> {

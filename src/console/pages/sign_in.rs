@@ -7,7 +7,8 @@ use hyper::http::request::Parts;
 use maud::{Markup, html};
 
 use super::invitation;
-use crate::console::html::{format, widgets};
+use crate::console::context::PageContext;
+use crate::console::html::{alerts, format, widgets};
 use crate::console::http::{self, Params, Response};
 use crate::console::{Console, context, guard, layout};
 
@@ -84,6 +85,11 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
 
 pub fn sign_out(request: &Parts) -> Response {
     ([(SET_COOKIE, guard::build_cookie(request, "", Some(0)))], http::redirect("/sign-in")).into_response()
+}
+
+/// Tells `visitor.js` who is signed in now.
+pub fn identify_visitor(page: &PageContext) -> Response {
+    http::file_response("text/plain", alerts::visitor_key(page))
 }
 
 fn render_form(params: &Params, error: Option<&str>) -> Markup {
