@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use crate::pb;
 
 /// The indices of a player's cards that are dealt face down.
-const DOWN_CARD_INDICES: [usize; 3] = [0, 1, 6];
+pub const DOWN_CARD_INDICES: [usize; 3] = [0, 1, 6];
 
 /// Renders a player's cards. If the hand was shown, highlights the five cards that count, which may include the common
 /// card.

@@ -17,6 +17,7 @@ mod home;
 mod invitation;
 pub(super) mod live;
 mod lobby;
+mod mucked;
 mod own_seats;
 pub(super) mod pairs;
 pub(super) mod payments;

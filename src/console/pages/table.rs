@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::buy_in::{self, Funds, OfferKind};
-use super::{action_bar, backfill, own_seats, play, staff, table_heading};
+use super::{action_bar, backfill, mucked, own_seats, play, staff, table_heading};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::{PageContext, with_timeout};
 use crate::console::html::format;
@@ -16,9 +16,10 @@ use crate::identity::Role;
 use crate::pb;
 
 pub async fn page(page: &PageContext, id: &str) -> PageResult {
-    let table = fetch_initial_table(page, id)
+    let mut table = fetch_initial_table(page, id)
         .await?
         .ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
+    mucked::hide_on_table(&mut table, page.player());
     let mut funds = Funds::default();
     funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();

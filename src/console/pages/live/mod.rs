@@ -13,9 +13,9 @@ use futures_util::{StreamExt, TryStreamExt};
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
-use super::backfill;
 use super::buy_in::Funds;
 use super::table::{render_felt, render_outcome, render_regions};
+use super::{backfill, mucked};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::format;
@@ -114,7 +114,9 @@ async fn build_update(
     sent: &mut SentState,
     own_tables: &[pb::TableSummary],
 ) -> Value {
-    let table = message.table.unwrap_or_default();
+    let mut table = message.table.unwrap_or_default();
+    mucked::hide_on_table(&mut table, page.player());
+    mucked::hide_in_events(&mut message.events, page.player());
     sent.funds.refresh_amounts(page, &table).await;
 
     // While a stream catches up, a message's events can belong to an earlier hand than the one in its table state.
