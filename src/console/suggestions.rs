@@ -13,7 +13,7 @@ pub(super) struct Suggestions {
     /// The sorted player IDs, including the house. Empty if the visitor is a player.
     pub players: Vec<String>,
     pub has_more_players: bool,
-    /// Whether a named currency is in use, or is specified in the request's parameters.
+    /// Whether a named currency may be in use, or is specified in the request's parameters.
     pub has_currencies: bool,
 }
 
@@ -24,7 +24,9 @@ impl Suggestions {
             // Show the currency field to be safe: hiding it could send chips to the wrong wallet.
             return Suggestions { has_currencies: true, ..Suggestions::default() };
         };
+        let has_more_players = !page.next_page_token.is_empty();
         let has_currencies = ["currency", "settings.currency"].iter().any(|name| context.params.has(name))
+            || has_more_players
             || page.wallets.iter().any(|wallet| !wallet.currency.is_empty())
             || (context.may_call("ListTables") && has_table_with_currency(context).await);
         let mut players: Vec<_> = page.wallets.into_iter().map(|wallet| wallet.player_id).collect();
@@ -32,7 +34,7 @@ impl Suggestions {
         if context.has_role(Role::Player) {
             players.clear();
         }
-        Suggestions { players, has_more_players: !page.next_page_token.is_empty(), has_currencies }
+        Suggestions { players, has_more_players, has_currencies }
     }
 }
 

@@ -58,7 +58,7 @@ test("forms take what the console prints, and refuse what is ambiguous", async (
   for (const time of ["1,5", "1,500 s", "1.000 min", "1:30", "1 h 30", "1 s 1 s", "min", "5 ms", "-1 h", "5 é"]) {
     assert.match((await create({ sit_out_limit: time })).why, /30 s, 1.5 s/, time);
   }
-  const rake = { "rake.amount": "1", "rake.step": "20", "rake.caps": "2=1,000, 3=2,000" };
+  const rake = { "rake.amount": "1", "rake.step": "20", "rake.caps": "2=1,000, 3=2,000, 4+=3,000" };
   const { made } = await create({ ...rake, "stakes.small_bet": "1,000/2,000", currency: "(default)" });
   assert.deepEqual([made?.stakes?.smallBet, made?.rake?.caps[1].maxRake, made?.currency], [1000n, 2000n, ""]);
   assert.equal(refusals(await owner.page("/results?currency=(default)&from=2026-01-31+20:15")), "");

@@ -125,7 +125,7 @@ test("a moved player gets a link to her new table, and not to an unrelated one",
   await shows(ann, "#own-seat", /^Sit out$/);
 
   await room.api.leaveSeat({ tableId: first, playerId: "ann" });
-  await room.api.closeTable({ tableId: first });
+  await room.api.closeTable({ tableId: first, afterHand: true });
   await shows(ann, "#actions", "Any new seat appears here");
   await room.table({ ann: 500 });
   await room.api.takeSeat({ tableId: final, playerId: "ann", buyIn: 500n });

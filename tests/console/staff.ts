@@ -50,7 +50,7 @@ test("staff see that a player is suspended and why, and the player never reads t
 
   // Each form opens a case of its own, and a link ends only its case.
   await operator.confirm("/do/suspend", { player_id: "ann", reason: "self-exclusion" });
-  await room.api.suspendPlayer({ playerId: "ann", reason: "an age check" });
+  await room.api.suspendPlayer({ playerId: "ann", caseId: "shared case", reason: "an age check" });
   const page = await operator.page("/player?id=ann");
   assert.match(words(page), /an age check.*shared.*self-exclusion.*withdrawals blocked.*private-reason/);
   const links = (name: string) => all(page.replaceAll("&amp;", "&"), new RegExp(`href="(/do/${name}.*?)"`, "g"));

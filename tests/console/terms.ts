@@ -60,7 +60,6 @@ test("a player sees the rake and its cap before sitting down, and at the table",
 
   const [terms] = all(await ann.page("/"), /name="terms" value="(\w+)"/g);
   for (const [settings, summary] of [
-    [{ rake: { ...RAKE, caps: CAPS.slice(0, 1) } }, "Rake 5%, not always capped"],
     [{ seatCount: 2 }, "Rake 5%, cap 10 "],
     [{ rake: { amount: 1n, step: 30n } }, "Rake 3.34%, no cap"],
     [{ rake: { none: true } }, "No rake"],
@@ -173,7 +172,7 @@ test("live and resumed streams name the changed terms, and never a guest", async
   }
 });
 
-test("caps are typed as ranges, and a gap gets a warning", async () => {
+test("caps are typed as ranges, and a gap is refused", async () => {
   const room = await Room.open({ builtIn: true });
   const manager = await room.visitor("table-manager");
   const create = async (caps: string, more: Values = {}) => {
@@ -202,10 +201,11 @@ test("caps are typed as ranges, and a gap gets a warning", async () => {
   await tab.goto("/do/create-table");
   await tab.getByText("More", { exact: true }).click();
   await submit(tab, { Rake: "1", "Rake step": "20", "Rake cap": "2=10 3=20 4=20" }, "Create the table");
-  await showsAtOnce(tab, ".notice", "Hands with 5+ players have no rake cap");
+  await shows(tab, ".error", "Hands with 5+ players have no rake cap. To cap them, add a range such as 5+=20.");
   await inspect(tab, "terms-gap");
-  await follow(tab, "Create the table");
+  await submit(tab, { Seats: "4" }, "Create the table");
   await follow(tab, "Settings");
-  await shows(tab, ".notice", "no rake cap");
   assert.equal(await tab.getByLabel("Rake cap", { exact: true }).inputValue(), "2=10 3-4=20");
+  await submit(tab, { Seats: "6" }, "Change the settings");
+  await shows(tab, ".error", "Hands with 5+ players have no rake cap");
 });

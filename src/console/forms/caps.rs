@@ -71,11 +71,16 @@ pub fn format_caps(rake: &pb::Rake) -> String {
     entries.collect::<Vec<_>>().join(" ")
 }
 
-/// Returns a warning if some of the table's hands have a cap and others do not.
-pub fn warn_of_gap(settings: &pb::TableSettings) -> Option<String> {
-    let rake = settings.rake.as_ref().filter(|rake| !rake.caps.is_empty())?;
+/// Returns the number of seats that a table with these settings gets.
+pub fn seat_count(settings: &pb::TableSettings) -> i32 {
     let most_seats = MAX_PLAYERS - i32::from(settings.cut_time.is_some());
-    let seats = if settings.seat_count == 0 { most_seats } else { settings.seat_count };
+    if settings.seat_count == 0 { most_seats } else { settings.seat_count }
+}
+
+/// Describes the gap, if some of the table's hands have a cap and others do not.
+pub fn describe_gap(settings: &pb::TableSettings) -> Option<String> {
+    let rake = settings.rake.as_ref().filter(|rake| !rake.caps.is_empty())?;
+    let seats = seat_count(settings);
 
     let gaps = terms::group_caps(rake, seats).into_iter().filter(|(_, cap)| cap.is_none());
     let gaps: Vec<_> = gaps.map(|(players, _)| terms::format_players(&players, seats)).collect();

@@ -77,6 +77,7 @@ pub fn add_game_preview(values: &Params, details: &mut SubjectDetails) {
     match parse_game(values) {
         Ok(game) if values.has("request_id") && !values.has("stage") => {
             details.facts.push(("Deposit for each player", widgets::amount(game.deposit)));
+            details.name_default_currency();
         }
         game => details.problem = game.err(),
     }

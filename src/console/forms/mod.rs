@@ -5,8 +5,10 @@ mod caps;
 mod form;
 mod game;
 mod hands;
+mod merge;
 mod parse;
 mod render;
+mod repeat;
 mod review;
 mod seats;
 mod settings;
@@ -76,7 +78,7 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
 
     let mut details = load_subject_details(page, form).await?;
     if review::applies_to(form) {
-        details.warning = details.settings.as_ref().and_then(caps::warn_of_gap).map(|gap| widgets::plain_text(&gap));
+        details.warning = details.settings.as_ref().and_then(caps::describe_gap).map(|gap| widgets::plain_text(&gap));
     }
 
     values.set("request_id", page.id.clone());
@@ -84,6 +86,7 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
         _ if name == game::START.name => game::fill_defaults(page, &mut values),
         "CreateTable" | "UpdateTable" => settings::fill_settings(&mut values, details.settings.as_ref()),
         "OpenDeck" => values.set("opened_by", page.caller.caller_name.clone()),
+        "SuspendPlayer" | "ReinstatePlayer" => staff::fill_case(&mut values, details.case.as_ref()),
         "TakeSeat" => seats::set_sitting_out_field(page, &mut values, details.settings.as_ref()),
         _ => {}
     }
@@ -108,7 +111,8 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
             if stage == "edit" || details.problem.is_some() {
                 return Ok(render::input_page(page, form, &details, values, details.problem.as_ref()));
             }
-            Ok(render::confirmation_page(page, form, &details, values))
+            let repeat = repeat::warn_of_equal_payment(page, form).await;
+            Ok(render::confirmation_page(page, form, &details, values, repeat.as_ref()))
         }
     }
 }
@@ -135,5 +139,8 @@ async fn run_form(page: &PageContext, form: &Form) -> PageResult {
 /// Shows the form again with `problem`, so that the visitor can correct the input.
 async fn show_problem(page: &PageContext, form: &Form, problem: &Problem) -> PageResult {
     let details = load_subject_details(page, form).await?;
-    Ok(render::input_page(page, form, &details, &page.params, Some(problem)))
+    // The problem can lie in what a colleague has changed, so a settings form is brought up to date.
+    let current = details.settings.as_ref().filter(|_| form.name == settings::CHANGE.name);
+    let values = current.map_or_else(|| page.params.clone(), |current| merge::merge_changes(&page.params, current));
+    Ok(render::input_page(page, form, &details, &values, Some(problem)))
 }

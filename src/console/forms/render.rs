@@ -84,16 +84,31 @@ fn render_fields(
     }
 }
 
-pub fn confirmation_page(page: &PageContext, form: &Form, subject: &SubjectDetails, values: &Params) -> Response {
-    let given = form.fields.iter().filter(|field| values.has(field.name));
+pub fn confirmation_page(
+    page: &PageContext,
+    form: &Form,
+    subject: &SubjectDetails,
+    values: &Params,
+    warning: Option<&Markup>,
+) -> Response {
+    let names_currency = |field: &Field| field.kind == FieldKind::Currency && subject.suggestions.has_currencies;
+    let given = form.fields.iter().filter(|field| values.has(field.name) || names_currency(field));
     let entered = given.map(|field| match parse_number(values, field.name) {
         Some(number) if field.kind == FieldKind::Number => (field.label, widgets::amount(number)),
         _ if field.kind == FieldKind::Checkbox => (field.label, widgets::plain_text("Yes")),
+        _ if field.kind == FieldKind::Currency => {
+            (field.label, format::text(format::currency_label(values.get(field.name))))
+        }
         _ => (field.label, format::text(values.get(field.name))),
     });
     let balance = subject.balance.clone().map(|balance| ("Balance now", balance));
     let facts: Vec<_> = entered.chain(subject.facts.iter().cloned()).chain(balance).collect();
-    question_page(page, form, subject, values, &widgets::definition_list(&facts))
+
+    let question = html! {
+        @if let Some(warning) = warning { p.notice.warn { (warning) } }
+        (widgets::definition_list(&facts))
+    };
+    question_page(page, form, subject, values, &question)
 }
 
 /// Renders `question` above the buttons that confirm or change the form's values.
@@ -133,12 +148,13 @@ fn render_form_page(
 ) -> Response {
     let path = format!("/do/{}", form.name);
     let is_long = form.fields.len() > 6;
-    let empty_form_url = url(&path, &subject.keys.iter().map(|name| (*name, values.get(name))).collect::<Vec<_>>());
+    let keys: Vec<_> = subject.keys.iter().map(|name| (*name, values.get(name))).collect();
+    let empty_form_url = page.params.has("request_id").then(|| url(&path, &keys));
 
     let content = html! {
         // After a POST, the script puts `data-url` in the history, so that "Back" does not lead to an error page.
-        @if page.params.has("request_id") { script type="module" src="/assets/form.js" {} }
-        form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=(empty_form_url)
+        script type="module" src="/assets/form.js" {}
+        form.panel.narrow.long[is_long] id="form" method="post" action=(path) data-url=[empty_form_url]
             autocomplete="off" {
             h1 { (heading) }
             p.muted { (form.effect) }

@@ -1,11 +1,11 @@
-//! Asks before a table's settings are saved, if they change the terms for seated players, leave a gap in the caps, or
-//! have a time without a unit.
+//! Asks before a table's settings are saved, if they change the terms for seated players, get a clock that was not
+//! typed, or have a time without a unit.
 
 use maud::{Markup, html};
 
-use super::form::{Field, FieldKind, Form};
+use super::form::{Field, FieldKind, Form, validation_error};
 use super::subject::SubjectDetails;
-use super::{caps, settings};
+use super::{caps, merge, settings};
 use crate::console::context::PageContext;
 use crate::console::html::{format, widgets};
 use crate::console::http::{PageResult, Params};
@@ -23,20 +23,36 @@ pub fn applies_to(form: &Form) -> bool {
 
 /// Renders what the visitor must confirm, or returns `None` if the form can be saved at once.
 pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) -> PageResult<Option<Markup>> {
+    if let Some(current) = &table.settings {
+        merge::check_caps_are_current(&page.params, current)?;
+    }
     let changed_paths = settings::list_changed_paths(&page.params);
-    let new_settings = settings::parse_settings(&page.params)?;
-    let affects_caps = changed_paths.contains(&"rake") || changed_paths.contains(&"seat_count");
-    let rake_cap_warning = if affects_caps { caps::warn_of_gap(&new_settings) } else { None };
+    let values = settings::values_to_save(&page.params, table.settings.as_ref());
+    let new_settings = settings::parse_settings(&values)?;
 
-    let changes = describe_changed_terms(page, form, table, &changed_paths);
-    let times_without_unit = describe_times_without_unit(form, &page.params);
-    if rake_cap_warning.is_none() && changes.is_empty() && times_without_unit.is_empty() {
+    // The dealer rejects a gap too, but only after the question, and without the ranges that this form takes.
+    let adds_seats = table.settings.as_ref().is_some_and(|old| caps::seat_count(&new_settings) > old.seat_count);
+    if (changed_paths.contains(&"rake") || adds_seats)
+        && let Some(gap) = caps::describe_gap(&new_settings)
+    {
+        return Err(validation_error(&[(settings::CAPS, &gap)]));
+    }
+
+    let changes = describe_changed_terms(&values, form, table, &changed_paths);
+    let times_without_unit = describe_times_without_unit(form, &values);
+    let gets_clock = settings::lacks_clock(&page.params);
+    if !gets_clock && changes.is_empty() && times_without_unit.is_empty() {
         return Ok(None);
     }
 
     let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
     Ok(Some(html! {
-        @if let Some(warning) = rake_cap_warning { p.notice.warn { (warning) } }
+        @if gets_clock {
+            p.notice.warn {
+                "A self-service table needs a clock, or one absent player could hold the others' chips. "
+                "The time to act will be " (values.get("settings.time_to_act")) "."
+            }
+        }
         @if !times_without_unit.is_empty() {
             p.notice.warn { "A time without a unit is in seconds. For minutes, go back and add “min” to the number." }
             (widgets::definition_list(&times_without_unit))
@@ -64,7 +80,7 @@ fn is_time_without_unit(field: &Field, value: &str) -> bool {
 
 /// Returns a label and a description for each field of the terms that change for seated players.
 fn describe_changed_terms(
-    page: &PageContext,
+    values: &Params,
     form: &Form,
     table: &SubjectDetails,
     changed_paths: &[&str],
@@ -76,7 +92,7 @@ fn describe_changed_terms(
     let mut changes = Vec::new();
     for field in form.fields {
         let path = settings::path_of(field);
-        let [old, new] = [&current, &page.params].map(|values| describe_value(field, values.get(field.name)));
+        let [old, new] = [&current, values].map(|values| describe_value(field, values.get(field.name)));
         let affects_seated_players = table.seated != 0 && TERMS.contains(&path) && changed_paths.contains(&path);
         if !affects_seated_players {
             continue;

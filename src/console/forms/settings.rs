@@ -7,7 +7,7 @@ use super::form::{
     Field, Form, Subject, parse_duration, parse_i32, parse_number, redirect_to_result, redirect_to_table,
     validation_error,
 };
-use super::{caps, parse, review};
+use super::{caps, merge, parse, review};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult, Params};
@@ -25,14 +25,21 @@ const CUT_HINT: &str = "Lets the players' programs cut the deck. From 0.1 to 10 
                         It needs a time to act, and at most 7 seats. Empty: no cut.";
 
 const PRIVATE: &str = "settings.private";
-const GUESTS: &str = "settings.guests";
+pub const GUESTS: &str = "settings.guests";
+pub const CAPS: &str = "settings.rake.caps";
+const SELF_SERVICE: &str = "settings.self_service";
+const TIME_TO_ACT: &str = "settings.time_to_act";
+const RAKE_AMOUNT: &str = "settings.rake.amount";
+
+/// The time to act for a table that gets self-service, but has no clock.
+const SELF_SERVICE_CLOCK: &str = "60 s";
 
 const FIELDS: &[Field] = &[
     Field::optional("settings.display_name", "Name", Text, ""),
     Field::required("settings.stakes.small_bet", "Small bet", Number, "The big bet is twice as much."),
     Field::optional("settings.seat_count", "Seats", Number, "From 2 to 8. Empty: as many as possible."),
-    Field::optional("settings.time_to_act", "Time to act", Seconds, "Such as 30 s or 2 min. Empty: no clock."),
-    Field::optional("settings.self_service", "Self-service", Checkbox, "Players sit down and add chips themselves."),
+    Field::optional(TIME_TO_ACT, "Time to act", Seconds, "Such as 30 s or 2 min. Empty: no clock."),
+    Field::optional(SELF_SERVICE, "Self-service", Checkbox, "Players sit down and add chips themselves."),
     Field::advanced(PRIVATE, "Private", Checkbox, "Only staff, guests and seated players see the table."),
     Field::advanced(GUESTS, "Guests", Players, "Of a private table. Up to 100, with spaces between them."),
     Field {
@@ -41,9 +48,9 @@ const FIELDS: &[Field] = &[
     },
     Field::advanced("settings.stakes.ante", "Ante", Number, "Empty: as usual under these rules."),
     Field::advanced("settings.stakes.bring_in", "Bring-in", Number, "Empty: as usual under these rules."),
-    Field::advanced("settings.rake.amount", "Rake", Number, "Chips for each step. Empty: no rake."),
+    Field::advanced(RAKE_AMOUNT, "Rake", Number, "Chips for each step. Empty: no rake."),
     Field::advanced("settings.rake.step", "Rake step", Number, "A rake of 1 with a step of 20 is 5%."),
-    Field::advanced("settings.rake.caps", "Rake cap", Text, "Such as 30, or by players: 2=10 3-4=20 5+=30."),
+    Field::advanced(CAPS, "Rake cap", Text, "Such as 30, or by players: 2=10 3-4=20 5+=30."),
     Field::advanced("settings.min_buy_in", "Smallest buy-in", Number, "Empty: one chip."),
     Field::advanced("settings.max_buy_in", "Largest buy-in", Number, "Empty: no limit."),
     Field::advanced("settings.sit_out_limit", "Limit for sitting out", Seconds, "Such as 10 min. Empty: none."),
@@ -82,7 +89,7 @@ pub const CHANGE: Form = Form {
 };
 
 async fn submit_new_table(page: &PageContext) -> PageResult {
-    let id = create_table(page, parse_settings(&page.params)?).await?;
+    let id = create_table(page, parse_settings(&values_to_save(&page.params, None))?).await?;
     Ok(redirect_to_result(page, &format!("/tables/{id}"), &[]))
 }
 
@@ -108,12 +115,29 @@ pub fn path_of(field: &Field) -> &'static str {
     name.split('.').nth(1).unwrap_or_default()
 }
 
+/// Returns whether the form turns on self-service without a clock. One absent player could then hold the others' chips
+/// in a hand for ever.
+pub fn lacks_clock(values: &Params) -> bool {
+    values.has(SELF_SERVICE) && !merge::initial_values(values).has(SELF_SERVICE) && !values.has(TIME_TO_ACT)
+}
+
+/// Returns the form's values, merged with the `current` settings of an existing table, and with any clock it lacks.
+pub fn values_to_save(values: &Params, current: Option<&pb::TableSettings>) -> Params {
+    let mut merged = current.map_or_else(|| values.clone(), |current| merge::merge_changes(values, current));
+    if lacks_clock(values) && !merged.has(TIME_TO_ACT) {
+        merged.set(TIME_TO_ACT, SELF_SERVICE_CLOCK);
+    }
+    merged
+}
+
 /// Lists the settings that differ from the form's initial values. Updating only these preserves a colleague's
-/// concurrent change, and any house rules that the form does not show.
+/// concurrent change, and any house rules that the form does not show. The list does not depend on the table's present
+/// settings, so that a retry sends the same request.
 pub fn list_changed_paths(values: &Params) -> Vec<&'static str> {
-    let before = Params::parse(values.get("before").as_bytes());
+    let before = merge::initial_values(values);
     let changed = FIELDS.iter().filter(|field| values.get(field.name) != before.get(field.name));
-    changed.map(path_of).collect::<BTreeSet<_>>().into_iter().collect()
+    let clock = lacks_clock(values).then_some("time_to_act");
+    changed.map(path_of).chain(clock).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 async fn submit_settings_change(page: &PageContext) -> PageResult {
@@ -122,15 +146,16 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
         return Ok(redirect_to_table(page));
     }
 
-    let mut settings = parse_settings(&page.params)?;
+    let request = pb::GetTableRequest { table_id: page.param("table_id"), as_player: String::new() };
+    let current = call!(page, tables.get_table(request))?.table.and_then(|table| table.settings).unwrap_or_default();
+    merge::check_caps_are_current(&page.params, &current)?;
+
+    let mut settings = parse_settings(&values_to_save(&page.params, Some(&current)))?;
     if paths.contains(&"rules")
         && let Some(rules) = &mut settings.rules
     {
         // Two presets would let an all-in loser muck unseen, which hides chip dumping in a tournament.
-        let request = pb::GetTableRequest { table_id: page.param("table_id"), as_player: String::new() };
-        let current = call!(page, tables.get_table(request))?.table.and_then(|table| table.settings);
-        let is_tournament = current.is_some_and(|current| current.tournament.is_some());
-        rules.open_all_in_hands = is_tournament.then_some(true);
+        rules.open_all_in_hands = current.tournament.is_some().then_some(true);
     }
 
     // An older dealer would ignore the field, and deal on the new terms.
@@ -151,6 +176,7 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
 
 pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     let chips = |name| parse_number(values, name).unwrap_or_default();
+    reject_zeros(values)?;
     let rake = parse_rake(values)?;
     let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
 
@@ -167,28 +193,35 @@ pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
         seat_count: parse_i32(values, "settings.seat_count"),
         min_buy_in: chips("settings.min_buy_in"),
         max_buy_in: chips("settings.max_buy_in"),
-        time_to_act: parse_duration(values, "settings.time_to_act"),
+        time_to_act: parse_duration(values, TIME_TO_ACT),
         time_bank: parse_duration(values, "settings.time_bank"),
         cut_time: parse_duration(values, "settings.cut_time"),
         deal_after: parse_duration(values, "settings.deal_after"),
         spectator_delay: parse_duration(values, "settings.spectator_delay"),
         sit_out_limit: parse_duration(values, "settings.sit_out_limit"),
         currency: values.get("settings.currency").to_owned(),
-        self_service: values.has("settings.self_service"),
+        self_service: values.has(SELF_SERVICE),
         guests: parse_guests(values)?,
         ..Default::default()
     })
 }
 
+/// Rejects a 0 that the dealer would read as "not set", and replace with a default.
+fn reject_zeros(values: &Params) -> PageResult<()> {
+    let names = ["settings.seat_count", "settings.stakes.bring_in", "settings.max_buy_in"];
+    let zero = names.into_iter().find(|name| parse_number(values, name) == Some(0));
+    zero.map_or(Ok(()), |name| Err(validation_error(&[(name, "expected more than 0, or nothing")])))
+}
+
 /// Parses the rake fields. An amount that is empty or 0 means that the table takes no rake.
 fn parse_rake(values: &Params) -> PageResult<pb::Rake> {
-    let Some(caps) = caps::parse_caps(values.get("settings.rake.caps")) else {
+    let Some(caps) = caps::parse_caps(values.get(CAPS)) else {
         let why = "expected one amount without commas, or players and amounts as in 2=10 3-4=20 5+=30";
-        return Err(validation_error(&[("settings.rake.caps", why)]));
+        return Err(validation_error(&[(CAPS, why)]));
     };
     let rake = pb::Rake {
         none: false,
-        amount: parse_number(values, "settings.rake.amount").unwrap_or_default(),
+        amount: parse_number(values, RAKE_AMOUNT).unwrap_or_default(),
         step: parse_number(values, "settings.rake.step").unwrap_or_default(),
         caps,
         none_on_third_street: values.has("settings.rake.none_on_third_street"),
@@ -197,14 +230,25 @@ fn parse_rake(values: &Params) -> PageResult<pb::Rake> {
         return Err(validation_error(&[("settings.rake.step", "a rake needs a step, such as 20")]));
     }
 
-    Ok(if rake.amount == 0 { pb::Rake { none: true, ..Default::default() } } else { rake })
+    if rake.amount > 0 {
+        return Ok(rake);
+    }
+
+    // To end a table's rake, it is enough to empty the amount. But input in the other fields must not vanish.
+    let before = merge::initial_values(values);
+    let is_typed = |name: &str| values.has(name) && values.get(name) != before.get(name);
+    if FIELDS.iter().any(|field| path_of(field) == "rake" && field.name != RAKE_AMOUNT && is_typed(field.name)) {
+        let why = "the other rake settings need a rake, such as 1. For no rake, leave them empty";
+        return Err(validation_error(&[(RAKE_AMOUNT, why)]));
+    }
+    Ok(pb::Rake { none: true, ..Default::default() })
 }
 
 /// Parses the space-separated guest list, and drops a comma or a semicolon between two IDs. The IDs of existing guests
 /// are accepted unchanged, because an ID may itself contain these signs.
 fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     let typed = values.get(GUESTS);
-    let before = Params::parse(values.get("before").as_bytes());
+    let before = merge::initial_values(values);
 
     if !values.has(PRIVATE) {
         let why = "only a private table has guests: tick “Private”, or leave this empty";

@@ -6,11 +6,15 @@ use sha2::{Digest, Sha256};
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, redirect_to_table};
 use super::subject::SubjectDetails;
 use super::wallets::redirect_to_wallet;
+use crate::client::{Problem, ProblemKind};
 use crate::console::cases;
 use crate::console::context::PageContext;
 use crate::console::html::{format, widgets};
-use crate::console::http::{self, PageResult, Response};
+use crate::console::http::{self, PageResult, Params, Response};
 use crate::pb;
+
+/// The `case_id` by which a request names the shared case, whose own ID is empty.
+const SHARED_CASE: &str = "shared case";
 
 const REASON: Field =
     Field::required("reason", "Reason", FieldKind::Text, "Only staff can read it. It stays for ever.");
@@ -161,14 +165,19 @@ fn has_case_param(page: &PageContext) -> bool {
     page.params.has("case_id") || page.params.has("shared_case")
 }
 
+/// Returns the ID of the case that the form shows. With an empty ID, the dealer would choose a case, or open one.
+fn shown_case_id(page: &PageContext) -> String {
+    if page.params.has("case_id") { page.param("case_id") } else { SHARED_CASE.to_owned() }
+}
+
 pub fn select_form_variant(page: &PageContext, form: &'static Form) -> &'static Form {
     if form.name == SUSPEND.name && has_case_param(page) { &CHANGE_CASE } else { form }
 }
 
-/// Redirects to the reinstatement form for the player's only open case, if the URL (a bookmark, for example) specifies
-/// no case. Returns `None` if no redirect applies.
+/// Redirects a reinstatement or a seizure to the player's only open case, if the URL (a bookmark, for example)
+/// specifies no case. Returns `None` if no redirect applies.
 pub async fn redirect_to_only_case(page: &PageContext, form: &Form) -> PageResult<Option<Response>> {
-    if form.name != REINSTATE.name || has_case_param(page) {
+    if ![REINSTATE.name, SEIZE.name].contains(&form.name) || has_case_param(page) {
         return Ok(None);
     }
     let open = cases::list_open_cases(page, page.params.get("player_id")).await?;
@@ -182,14 +191,53 @@ pub async fn describe_case(page: &PageContext, form: &Form, details: &mut Subjec
     if form.name != SUSPEND.name || has_case_param(page) {
         let id = page.params.get("case_id");
         details.facts.push(("Case", cases::render_case_id(id)));
-        details.facts.push(match others.iter().position(|case| case.case_id == id) {
-            Some(index) => ("Suspended for", format::text(&others.remove(index).reason)),
+        details.case = others.iter().position(|case| case.case_id == id).map(|index| others.remove(index));
+        details.facts.push(match &details.case {
+            Some(case) => ("Suspended for", format::text(&case.reason)),
             None => ("Status", widgets::plain_text("This case is not open.")),
         });
     }
     details.warning = (!others.is_empty())
         .then(|| html! { "Other open cases:" @for case in &others { br; (cases::render_summary(page, case)) } });
     Ok(())
+}
+
+/// Fills the form with the case as it is now, and notes that version of it for [`has_changed`].
+pub fn fill_case(values: &mut Params, case: Option<&pb::OpenCase>) {
+    // A case that is opened later also counts as changed.
+    values.set("before", case.map_or_else(|| "none".to_owned(), case_version));
+    if let Some(case) = case {
+        values.set(BLOCK_WITHDRAWALS.name, if case.block_withdrawals { "on" } else { "" });
+    }
+}
+
+fn case_version(case: &pb::OpenCase) -> String {
+    case.time.unwrap_or_default().to_string()
+}
+
+/// Returns whether `case` was changed, or ended and opened again, since the form was shown.
+fn has_changed(page: &PageContext, case: &pb::OpenCase) -> bool {
+    page.params.has("before") && page.params.get("before") != case_version(case)
+}
+
+async fn find_shown_case(page: &PageContext) -> PageResult<Option<pb::OpenCase>> {
+    let open = cases::list_open_cases(page, page.params.get("player_id")).await?;
+    Ok(open.into_iter().find(|case| case.case_id == page.params.get("case_id")))
+}
+
+fn out_of_date_error(what_happened: &str) -> Problem {
+    let why =
+        format!("this form is out of date, because the case has {what_happened}. Start again on the player's page");
+    Problem::new(ProblemKind::Refused, why)
+}
+
+/// Fails if the change would open the case again, or undo a colleague's change. A form that is sent twice finds its own
+/// change, and passes.
+async fn check_case_is_current(page: &PageContext) -> PageResult<()> {
+    let case = find_shown_case(page).await?.ok_or_else(|| out_of_date_error("ended"))?;
+    let is_own_change =
+        case.reason == page.params.get("reason") && case.block_withdrawals == page.params.has(BLOCK_WITHDRAWALS.name);
+    if has_changed(page, &case) && !is_own_change { Err(out_of_date_error("changed")) } else { Ok(()) }
 }
 
 async fn suspend_player(page: &PageContext) -> PageResult {
@@ -202,7 +250,8 @@ async fn suspend_player(page: &PageContext) -> PageResult {
     let case_id = if is_new_case {
         format!("console-{}", hex::encode(&Sha256::digest(request_id.as_bytes())[..6]))
     } else {
-        page.param("case_id")
+        check_case_is_current(page).await?;
+        shown_case_id(page)
     };
 
     let mut request =
@@ -222,15 +271,19 @@ async fn suspend_player(page: &PageContext) -> PageResult {
 }
 
 async fn reinstate_player(page: &PageContext) -> PageResult {
+    if find_shown_case(page).await?.is_some_and(|case| has_changed(page, &case)) {
+        return Err(out_of_date_error("changed"));
+    }
+
     let [player_id, reason, request_id] = staff_request_params(page, "player_id");
-    let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id: page.param("case_id") };
+    let request = pb::ReinstatePlayerRequest { player_id, reason, request_id, case_id: shown_case_id(page) };
     let response = call!(page, staff.reinstate_player(request))?;
     Ok(redirect_to_player(page, if response.open_cases.is_empty() { "reinstate" } else { "end-case" }))
 }
 
 async fn seize_chips(page: &PageContext) -> PageResult {
     let [player_id, reason, request_id] = staff_request_params(page, "player_id");
-    let [currency, case_id] = ["currency", "case_id"].map(|name| page.param(name));
+    let (currency, case_id) = (page.param("currency"), shown_case_id(page));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::SeizeChipsRequest { player_id, amount, currency, case_id, reason, request_id };
     Ok(redirect_to_wallet(page, call!(page, staff.seize_chips(request))?.wallet))

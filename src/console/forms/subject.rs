@@ -6,7 +6,7 @@ use super::form::{FieldKind, Form, Subject, validation_error};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::{errors, format, links, terms, widgets};
-use crate::console::http::{PageResult, url};
+use crate::console::http::{DEFAULT_CURRENCY, PageResult, url};
 use crate::console::suggestions::Suggestions;
 use crate::identity::Role;
 use crate::ledger::HOUSE;
@@ -25,6 +25,8 @@ pub struct SubjectDetails {
     /// The target of the "Cancel" link. Defaults to the start page.
     pub cancel_url: Option<String>,
     pub settings: Option<pb::TableSettings>,
+    /// The suspension case that the form acts on, if it is open.
+    pub case: Option<pb::OpenCase>,
     /// The number of players at the table.
     pub seated: i64,
     /// An error in the fields that identify the subject.
@@ -34,18 +36,33 @@ pub struct SubjectDetails {
     pub suggestions: Suggestions,
 }
 
+impl SubjectDetails {
+    /// Adds the default currency to the facts, if the room has others too.
+    pub fn name_default_currency(&mut self) {
+        if self.suggestions.has_currencies {
+            self.facts.push(("Currency", widgets::plain_text(DEFAULT_CURRENCY)));
+        }
+    }
+}
+
 pub async fn load_details(page: &PageContext, form: &Form) -> PageResult<SubjectDetails> {
     let mut details = look_up_subject(page, form.subject).await?;
     if form.method == "SeizeChips" {
         details = with_wallet_balance(page, details).await;
     }
-    if form
+    let has_suggestions = form
         .fields
         .iter()
-        .any(|field| matches!(field.kind, FieldKind::Player | FieldKind::Players | FieldKind::Currency))
-    {
+        .any(|field| matches!(field.kind, FieldKind::Player | FieldKind::Players | FieldKind::Currency));
+    // A table's own currency is among the facts already.
+    let moves_default_chips =
+        form.needs_confirmation && details.settings.as_ref().is_some_and(|table| table.currency.is_empty());
+    if has_suggestions || moves_default_chips {
         details.suggestions = Suggestions::load(page).await;
         details.suggestions.players.retain(|id| id != HOUSE || form.method == "Withdraw");
+    }
+    if moves_default_chips {
+        details.name_default_currency();
     }
     Ok(details)
 }

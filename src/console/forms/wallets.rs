@@ -5,6 +5,9 @@ use crate::console::context::PageContext;
 use crate::console::http::{PageResult, Response, redirect};
 use crate::pb;
 
+/// How often a withdrawal is tried. Each failure means that another transfer of the same wallet was booked first.
+const MAX_ATTEMPTS: u32 = 100;
+
 const PAYMENT_FIELDS: &[Field] = &[
     Field::required("player_id", "Player", FieldKind::Player, "Pick one, or type an id. Upper and lower case differ."),
     Field::required("amount", "Amount", FieldKind::Number, "In chips.")
@@ -54,12 +57,23 @@ async fn deposit(page: &PageContext) -> PageResult {
     Ok(redirect_to_wallet(page, call!(page, wallets.deposit(request))?.wallet))
 }
 
+/// Withdraws with `expected_seq`. That makes a rejection final: a delayed copy cannot be booked after the next deposit.
 async fn withdraw(page: &PageContext) -> PageResult {
     let [player_id, currency, reference, request_id] =
         ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
-    let request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference, expected_seq: None };
-    Ok(redirect_to_wallet(page, call!(page, wallets.withdraw(request))?.wallet))
+    let wallet = pb::GetWalletRequest { player_id: player_id.clone(), currency: currency.clone() };
+    let mut request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference, expected_seq: None };
+
+    let mut attempts = 0;
+    loop {
+        attempts += 1;
+        request.expected_seq = Some(call!(page, wallets.get_wallet(wallet.clone()))?.wallet.unwrap_or_default().seq);
+        match call!(page, wallets.withdraw(request.clone())) {
+            Err(problem) if problem.reason == "WALLET_CHANGED" && attempts < MAX_ATTEMPTS => {}
+            response => return Ok(redirect_to_wallet(page, response?.wallet)),
+        }
+    }
 }
 
 async fn collect_rake(page: &PageContext) -> PageResult {

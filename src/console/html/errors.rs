@@ -24,6 +24,8 @@ const REASON_MESSAGES: &[(&str, &str)] = &[
     ("SEAT_TAKEN", "That seat is taken. Choose another."),
     ("NOT_SEATED", "The player has no seat at this table."),
     ("BALANCE_TOO_LOW", "That is more than the wallet holds."),
+    ("WALLET_CHANGED", "Other transfers of this wallet kept coming first, so nothing was booked. Try again."),
+    ("PLAYERS_SEATED", "Players still sit at this table."),
     ("CHIP_LIMIT_REACHED", "A wallet or a table can hold at most 1,000,000,000,000,000 chips."),
     ("PLAYER_SUSPENDED", "The player is suspended: staff must reinstate them first."),
     ("STILL_IN_HAND", "The seat is still in a hand. Wait until that is over."),
@@ -71,6 +73,7 @@ const CAUSE_MESSAGES: &[(&str, &str)] = &[
     ),
     ("MORE_CARDS_SHOWN", "Only a platform may change to rules that show more cards while anybody is seated."),
     ("PLAY_STOPPED", PLAY_STOPPED),
+    ("WRONG_HOST", "The dealer has no access control, so it answers only at localhost, and to no proxy."),
     ("ALREADY_LEAVING", "This player is already leaving after the hand."),
 ];
 
@@ -79,6 +82,9 @@ const VIOLATION_MESSAGES: &[(&str, &str)] = &[
     ("TOURNAMENT_STAKES", "expected nothing at a tournament table: its levels set the stakes"),
     ("TOURNAMENT_RAKE", "expected no rake at a tournament table"),
     ("TOURNAMENT_SELF_SERVICE", "expected no tick at a tournament table: its director seats the players"),
+    ("RAKE_CAPS_INCOMPLETE", "expected a cap for every number of players, as in 2=10 3-4=20 5+=30"),
+    ("SELF_SERVICE_CLOCK", "expected a time, such as 60 s, because a self-service table needs a clock"),
+    ("SEVERAL_CASES", "expected one of the open cases: choose it on the player's page"),
     ("SAME_PLAYER", "expected two different players"),
     ("UNKNOWN_VALUE", "expected a choice from the list"),
 ];

@@ -56,7 +56,7 @@ lists! {
         => (page.hands, page.damaged_hand_ids.is_empty());
     "wallets": records::WALLETS, wallets.list_wallets(wallets::list_wallets_request(context))
         => (page.wallets, true);
-    "transfers": transfer_columns(context), wallets.list_transfers(player::transfers_request(context))
+    "transfers": transfer_columns(context), wallets.list_transfers(transfers_request(context))
         => (page.transfers, true);
     "table-history": records::TABLE_CHANGES, audits.list_table_changes(table_changes_request(context))
         => (page.changes, page.damaged_records.is_empty());
@@ -87,6 +87,13 @@ lists! {
 
 fn hands_request(page: &PageContext) -> PageResult<pb::ListHandsRequest> {
     Ok(pb::ListHandsRequest { filter: Some(hands::parse_filter(page)?), ..Default::default() })
+}
+
+/// As on the command line, a player's transfers cover all currencies unless one is named, which can be `(default)`.
+fn transfers_request(page: &PageContext) -> pb::ListTransfersRequest {
+    let names_currency =
+        page.params.pairs().iter().any(|&(name, value)| name == "currency" && !value.trim().is_empty());
+    pb::ListTransfersRequest { all_currencies: !names_currency, ..player::transfers_request(page) }
 }
 
 fn table_changes_request(page: &PageContext) -> pb::ListTableChangesRequest {

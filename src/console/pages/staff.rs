@@ -116,12 +116,11 @@ pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageR
     Ok(html! {
         @for case in &open {
             @let key = if case.case_id.is_empty() { ("shared_case", "on") } else { ("case_id", case.case_id.as_str()) };
-            @let block = ("block_withdrawals", if case.block_withdrawals { "on" } else { "" });
             p.notice.warn { (cases::render_summary(page, case)) }
             @if page.may_call("SuspendPlayer") {
                 p.buttons {
                     (links::form_button(page, "ReinstatePlayer", "reinstate", end, &[id, key]))
-                    (links::form_button(page, "SuspendPlayer", "suspend", "Change the suspension", &[id, key, block]))
+                    (links::form_button(page, "SuspendPlayer", "suspend", "Change the suspension", &[id, key]))
                     @if page.has_role(Role::Cashier) {
                         (links::form_button(page, "SeizeChips", "seize", "Seize chips", &[id, key, currency]))
                     }

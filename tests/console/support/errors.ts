@@ -73,10 +73,11 @@ function edited(headers: IncomingHttpHeaders, edit: Edit): OutgoingHttpHeaders {
   return { ...headers, "grpc-message": encodeURIComponent(message), [DETAILS]: encoded.toString("base64") };
 }
 
-/** Starts another console of the room behind such a proxy, and returns its URL. */
-export async function consoleWith(room: Room, edit: Edit): Promise<string> {
+/** Starts another console of the room behind such a proxy, and returns its URL. Each call first awaits `before`. */
+export async function consoleWith(room: Room, edit: Edit, before?: (path: string) => unknown): Promise<string> {
   const dealer = connect(`http://${room.address}`);
-  const proxy = createServer().on("stream", (stream, headers) => {
+  const proxy = createServer().on("stream", async (stream, headers) => {
+    await before?.(String(headers[":path"]));
     const call = stream.pipe(dealer.request(headers));
     call.on("error", () => stream.destroy());
     stream.on("error", () => call.close());

@@ -98,7 +98,9 @@ export class Room {
   async table(stacks: Record<string, number> = { ann: 500, bob: 500 }, more: Settings = {}): Promise<string> {
     const tableId = randomUUID();
     const usual = { stakes: { smallBet: 20n }, rules: { preset: RulesPreset.FULL_TILT } };
-    const settings = { displayName: "Friday night", rake: { amount: 1n, step: 10n }, ...usual, ...more };
+    // A self-service table needs a clock.
+    const timeToAct = more.selfService ? { seconds: 3000n } : undefined;
+    const settings = { displayName: "Friday night", rake: { amount: 1n, step: 10n }, timeToAct, ...usual, ...more };
     await this.api.createTable({ tableId, settings });
     for (const [playerId, chips] of Object.entries(stacks)) {
       await this.api.deposit({ playerId, amount: BigInt(chips + 1000), currency: more.currency });
