@@ -30,8 +30,10 @@ parameters:
 login: razz-dealer-login
 
 backup:
-  # Where backups go: the `configuration` of an ObjectStore of the Barman Cloud plugin. Without it, there is no backup.
-  store: {}
+  # Where backups go: the `configuration` of an ObjectStore of the Barman Cloud plugin. You must set it.
+  # For a database that you can afford to lose, set it to `none`.
+  # store: {destinationPath: s3://razz-backups/, s3Credentials: ...}
+
   # How far back you can restore.
   retention: 30d
   # Each night at three. The first field is for seconds.

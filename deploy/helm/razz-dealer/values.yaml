@@ -67,8 +67,8 @@ httpJson: false
 access:
   # A secret with jwks.json: the public keys that have signed the callers' tokens.
   tokenKeys: ""
-  # Or the https URL where your identity provider publishes them. Put RAZZ_TOKEN_ROLES_CLAIM and the other options for
-  # tokens into `settings`.
+  # Or the https URL where your identity provider publishes them. It needs RAZZ_TOKEN_ISSUER in `settings`, where the
+  # other options for tokens go too.
   tokenKeysUrl: ""
   # A secret with the ca.crt that has signed the callers' certificates. Needs TLS.
   clientCa: ""
@@ -78,8 +78,12 @@ access:
   # Anyone who can reach the dealers may do anything.
   trustCallers: false
 
+# Accept tokens without TLS, because a service mesh encrypts the calls, or you trust the cluster's network.
+plainHttp: false
+
+# With tokens, set `secret` or `issuer`, unless you set plainHttp.
 tls:
-  # A secret with tls.crt and tls.key. Without it, calls are not encrypted.
+  # A secret with tls.crt and tls.key.
   secret: ""
   # Lets cert-manager create this secret and renew it, for example {name: razz-ca, kind: Issuer}.
   # docs/operate/kubernetes.md shows how to create this issuer.
@@ -106,7 +110,7 @@ audit:
   volumeClaim: ""
   # A secret with the username and the password of a role that only reads. The default is database.login.
   login: ""
-  # Whether a deck that the keys do not open is a finding. Images without `reconcile --require-all-decks` ignore this.
+  # Whether a deck that the keys do not open is a finding.
   requireAllDecks: true
   # In UTC. The alerts expect at least one run a day, and one a month.
   nightly: "0 2 * * *"

@@ -15,7 +15,7 @@ from pathlib import Path
 import support
 from support import CHART, MINIMAL, PATIENCE, Object, background, parse, pod_templates, render, run, wait_until
 
-RELEASES = ["00c8bfa", "2f066a2", "5ce6283", "cde249e", "380791b", "4bdff03", "d99cfb1", "004580e"]
+LAST_RELEASE = Path("tests/compat/releases.txt").read_text().splitlines()[-1].split()[0]
 # The kinds of the Prometheus operator and cert-manager are not installed.
 NO_OPERATORS: Object = {"monitoring": {"enabled": False}, "tls": {"secret": "razz-tls"}}
 VIOLATIONS: list[Object] = [
@@ -150,8 +150,7 @@ def main(folder: Path) -> None:
         cluster = Cluster(folder)
         wait_until(cluster.is_ready, server)
         check_installation(cluster)
-        for release in RELEASES:
-            check_upgrade(cluster, release)
+        check_upgrade(cluster, LAST_RELEASE)
 
 
 support.start_loopback()

@@ -14,7 +14,11 @@ import yaml
 Object = dict[str, Any]
 BINARY = os.environ["RAZZ_DEALER"]
 CHART = Path(os.environ.get("RAZZ_CHART", "deploy/helm/razz-dealer"))
-MINIMAL: Object = {"image": {"repository": "registry.example/razz-dealer"}, "access": {"tokenKeys": "tokens"}}
+MINIMAL: Object = {
+    "image": {"repository": "registry.example/razz-dealer"},
+    "access": {"tokenKeys": "tokens"},
+    "plainHttp": True,
+}
 # Nothing of the caller's cluster, database or proxy may reach the programs.
 ENV = {"PATH": os.environ["PATH"], "KUBECONFIG": os.devnull}
 PATIENCE = 300

@@ -6,10 +6,11 @@ import tempfile
 from pathlib import Path
 
 import yaml
-from support import CHART, MINIMAL, Object, all_values, attempt, pod_templates, render
+from support import CHART, MINIMAL, Object, all_values, attempt, parse, pod_templates, render
 
 AUDIT: Object = {"audit": {"enabled": True, "volumeClaim": "state"}}
 RESTORE: Object = {"replicas": 0, "stopPlay": "restore-1", "restoreTokenKeys": "own"}
+PROVIDER: Object = {"access": {"tokenKeysUrl": "https://id.example/keys"}}
 POD_FIELDS = [
     "nodeSelector", "tolerations", "affinity", "topologySpreadConstraints", "priorityClassName", "runtimeClassName",
     "schedulerName", "dnsPolicy", "dnsConfig", "hostAliases",
@@ -17,6 +18,9 @@ POD_FIELDS = [
 REFUSED: list[tuple[Object, str]] = [
     ({"database": {"sslmode": "verify"}}, "verify-full"),
     ({"database": {"sslmode": "verify-ca", "ca": ""}}, "needs a secret"),
+    ({"plainHttp": False}, "set plainHttp: true"),
+    (PROVIDER, "Set settings.RAZZ_TOKEN_ISSUER"),
+    (PROVIDER | {"settings": {"RAZZ_TOKEN_ISSUER": ""}}, "Set settings.RAZZ_TOKEN_ISSUER"),
     ({"image": {"repository": "razz", "digest": "0123"}}, "sha256"),
     ({"trustedCa": {"secret": "a", "configMap": "b"}}, "set either"),
     ({"listenAddress": "0.0.0.0", "service": {"ipFamilies": ["IPv6"]}}, "Remove listenAddress"),
@@ -73,11 +77,62 @@ def check_overrides() -> None:
 
 
 def check_required_decks() -> None:
-    variable = {"name": "RAZZ_REQUIRE_ALL_DECKS", "value": "1"}
     jobs = {"razz-audit-first", "razz-audit-nightly", "razz-audit-monthly"}
-    for values, expected in (({}, jobs), ({"requireAllDecks": False}, set[str]())):
+    for values, expected in (({}, "1"), ({"requireAllDecks": False}, "0")):
+        variable = {"name": "RAZZ_REQUIRE_ALL_DECKS", "value": expected}
         pods = pod_templates(render({"audit": AUDIT["audit"] | values}))
-        assert {name for name, pod in pods.items() if variable in pod["spec"]["containers"][0]["env"]} == expected
+        assert {name for name, pod in pods.items() if variable in pod["spec"]["containers"][0]["env"]} == jobs
+
+
+def check_audit_warnings() -> None:
+    variable = {"name": "RAZZ_FAIL_ON_WARNINGS", "value": "1"}
+    pods = pod_templates(render(AUDIT))
+    failing = {name for name, pod in pods.items() if variable in pod["spec"]["containers"][0]["env"]}
+    assert failing == {"razz-audit-nightly", "razz-audit-monthly"}
+
+
+def check_safe_access() -> None:
+    """Every way to state TLS, plain HTTP or an issuer is accepted, and only a stated plain HTTP reaches the dealers."""
+    cases: list[tuple[Object, int]] = [
+        ({"plainHttp": True}, 1),
+        ({"settings": {"RAZZ_PLAIN_HTTP": "1"}}, 1),
+        ({"plainHttp": True, "settings": {"RAZZ_PLAIN_HTTP": "1"}}, 1),
+        ({"access": {"trustCallers": True}}, 0),
+        ({"tls": {"issuer": {"name": "ca", "kind": "Issuer"}}}, 0),
+        ({"extraArgs": ["--tls-certificate=/own/tls.crt", "--tls-key=/own/tls.key"]}, 0),
+    ]
+    issuers: list[Object] = [
+        {"settings": {"RAZZ_TOKEN_ISSUER": "https://id.example"}},
+        {"extraEnv": [{"name": "RAZZ_TOKEN_ISSUER", "valueFrom": {"secretKeyRef": {"name": "a", "key": "b"}}}]},
+        {"extraEnvFrom": [{"configMapRef": {"name": "razz"}}]},
+        {"extraArgs": ["--token-issuer", "https://id.example"]},
+    ]
+    cases += [(PROVIDER | issuer | {"tls": {"secret": "tls"}}, 0) for issuer in issuers]
+
+    for values, count in cases:
+        env = pod_templates(render({"plainHttp": False} | values))["razz"]["spec"]["containers"][0]["env"]
+
+        assert env.count({"name": "RAZZ_PLAIN_HTTP", "value": "1"}) == count, values
+
+
+def check_database_backups() -> None:
+    """Each case expects the kinds of the objects, or a part of the error."""
+    cases: list[tuple[Object, list[str] | str]] = [
+        ({}, "set backup.store: none"),
+        ({"backup": {"store": {}}}, "set backup.store: none"),
+        ({"backup": {"store": "s3://backups/"}}, "does not match"),
+        ({"backup": {"store": "none"}, "restore": {"from": "old"}}, "the store that has the backups"),
+        ({"backup": {"store": "none"}}, ["Cluster"]),
+        ({"backup": {"store": {"destinationPath": "s3://backups/"}}}, ["Cluster", "ObjectStore", "ScheduledBackup"]),
+    ]
+
+    for values, expected in cases:
+        done = attempt("helm", "template", CHART.with_name("razz-database"), "--values", "-", stdin=json.dumps(values))
+
+        if isinstance(expected, str):
+            assert done.returncode != 0 and expected in done.stderr, (values, done.stderr)
+        else:
+            assert ([item["kind"] for item in parse(done.stdout)], done.stderr) == (expected, ""), (values, done)
 
 
 def check_recover_job() -> None:
@@ -150,6 +205,9 @@ check_every_pod(all_values(), 7)
 check_every_pod(all_values() | RESTORE, 8)
 check_overrides()
 check_required_decks()
+check_audit_warnings()
+check_safe_access()
+check_database_backups()
 check_recover_job()
 check_restore()
 check_resource_attributes()

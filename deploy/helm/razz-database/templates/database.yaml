@@ -1,4 +1,12 @@
 {{- $plugin := "barman-cloud.cloudnative-pg.io" }}
+{{- if not .Values.backup.store }}
+{{- fail (print "backup.store: say where the backups go, as in docs/operate/kubernetes.md. For a database that you can "
+    "afford to lose, set backup.store: none") }}
+{{- end }}
+{{- $hasStore := kindIs "map" .Values.backup.store }}
+{{- if and .Values.restore.from (not $hasStore) }}
+{{- fail "restore.from: set backup.store to the store that has the backups of that database" }}
+{{- end }}
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:
@@ -70,7 +78,7 @@ spec:
         login: true
         inRoles: [razz_dealer, razz_cashier]
         passwordSecret: {name: {{ .Values.login }}}
-  {{- if .Values.backup.store }}
+  {{- if $hasStore }}
   plugins:
     - name: {{ $plugin }}
       isWALArchiver: true

@@ -67,3 +67,13 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- define "razz.gracePeriod" -}}
 {{ .Values.terminationGracePeriodSeconds | default 30 | int }}
 {{- end }}
+
+{{/* Takes the root and a variable of `serve`. Not empty if `settings`, `extraEnv` or `extraArgs` sets that option. */}}
+{{- define "razz.hasOption" -}}
+{{- $values := (first .).Values }}
+{{- $variable := last . }}
+{{- $option := trimPrefix "RAZZ_" $variable | lower | replace "_" "-" }}
+{{- if get ($values.settings | default dict) $variable }}true{{ end }}
+{{- range $values.extraEnv }}{{ if and (eq .name $variable) (or .value .valueFrom) }}true{{ end }}{{ end }}
+{{- range $values.extraArgs }}{{ if regexMatch (printf "^--%s(=|$)" $option) . }}true{{ end }}{{ end }}
+{{- end }}

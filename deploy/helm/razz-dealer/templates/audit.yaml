@@ -63,9 +63,11 @@ spec:
                 {{- include "razz.env" $pod | nindent 16 }}
                 - name: RAZZ_KEYS
                   valueFrom: {secretKeyRef: {name: {{ .Values.keys }}, key: razz.key}}
-                {{- /* Older images ignore this variable, but would reject the option. */}}
-                {{- if ne (toString $audit.requireAllDecks) "false" }}
-                - {name: RAZZ_REQUIRE_ALL_DECKS, value: "1"}
+                {{- /* Older images ignore these variables, but would reject the options. */}}
+                - name: RAZZ_REQUIRE_ALL_DECKS
+                  value: {{ eq (toString $audit.requireAllDecks) "false" | ternary "0" "1" | quote }}
+                {{- if ne $job "first" }}
+                - {name: RAZZ_FAIL_ON_WARNINGS, value: "1"}
                 {{- end }}
                 {{- range $name, $value := .Values.settings }}
                 {{- if hasPrefix "RAZZ_DATABASE_" $name }}

@@ -14,6 +14,19 @@
 {{- fail "console: visitors sign in with a token. Set access.tokenKeys or access.tokenKeysUrl" }}
 {{- end }}
 {{- $tls := not (and (empty .Values.tls.secret) (empty .Values.tls.issuer)) }}
+{{- $hasTokens := or .Values.access.tokenKeys .Values.access.tokenKeysUrl }}
+{{- $hasPlainOption := include "razz.hasOption" (list . "RAZZ_PLAIN_HTTP") }}
+{{- $hasTlsOption := include "razz.hasOption" (list . "RAZZ_TLS_CERTIFICATE") }}
+{{- if and $hasTokens (not (or $tls $hasTlsOption .Values.plainHttp $hasPlainOption)) }}
+{{- fail (print "tls: tokens would cross the network unencrypted. Set tls.secret or tls.issuer. If a service mesh "
+    "encrypts the calls, or you trust the cluster's network, set plainHttp: true") }}
+{{- end }}
+{{- /* The chart cannot see into extraEnvFrom. If the issuer is not there either, the dealers refuse to start. */}}
+{{- $mayHaveIssuer := or (include "razz.hasOption" (list . "RAZZ_TOKEN_ISSUER")) .Values.extraEnvFrom }}
+{{- if and .Values.access.tokenKeysUrl (not $mayHaveIssuer) }}
+{{- fail (print "access.tokenKeysUrl: a provider can sign other tenants' tokens with the same keys. Set "
+    "settings.RAZZ_TOKEN_ISSUER to the `iss` claim of your tokens") }}
+{{- end }}
 {{- $ca := .Values.trustedCa | default dict }}
 {{- if and $ca.secret $ca.configMap }}
 {{- fail "trustedCa: set either trustedCa.secret or trustedCa.configMap" }}
@@ -107,6 +120,10 @@ spec:
             {{- end }}
             {{- if and .Values.httpJson (not (.Values.settings).RAZZ_HTTP_JSON) }}
             - name: RAZZ_HTTP_JSON
+              value: "1"
+            {{- end }}
+            {{- if and .Values.plainHttp (not $hasPlainOption) }}
+            - name: RAZZ_PLAIN_HTTP
               value: "1"
             {{- end }}
             {{- if $hasCa }}
