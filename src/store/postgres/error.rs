@@ -20,6 +20,15 @@ const ROLE_ADVICE: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog
                      `migrate` as the role that made the restore. A read-only login for `reconcile` needs \
                      `GRANT SELECT ON ALL TABLES IN SCHEMA public` again after each `migrate`";
 
+/// Advice for a table whose row security applies to the database role.
+const ROW_SECURITY_ADVICE: &str = "row security can hide records, such as a suspension. Turn it off with `ALTER TABLE \
+    ... DISABLE ROW LEVEL SECURITY`, or exempt this login with `ALTER ROLE ... BYPASSRLS`";
+
+/// Advice for a server that fails the TLS checks of a URL without `sslmode`.
+const DEFAULT_SSLMODE_ADVICE: &str = "Without sslmode, a server on another machine needs TLS and a trusted certificate \
+    for its name (sslmode=verify-full). On a private network without TLS, add sslmode=disable to the URL, or set \
+    PGSSLMODE=disable";
+
 /// Advice for a certificate that libpq accepts but rustls rejects.
 const CERTIFICATE_ADVICE: &str = "The server needs an X.509 version 3 certificate that has its host name in \
     subjectAltName and is not marked as a CA. Create one with `openssl req -new -key server.key -subj /CN=HOST -addext \
@@ -150,6 +159,9 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         ("0A000", _) => Failure::NotExecuted(StoreError::Unreachable(format!("{} {UNSUPPORTED_SUFFIX}", message()))),
         ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),
         ("23514", "chip_limit") => Failure::Rejected(StoreError::ChipLimit),
+        ("42501", _) if database.routine() == Some("check_enable_rls") => {
+            Failure::NotExecuted(StoreError::Unusable(format!("{}: {ROW_SECURITY_ADVICE}", message())))
+        }
         ("42501", _) if database.message().contains("razz_cashier") => Failure::Rejected(StoreError::NotCashier),
         ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
             Failure::Rejected(StoreError::DuplicateRequest)
@@ -243,6 +255,16 @@ impl ConnectError {
         let error = StoreError::Unreachable(why.unwrap_or("the server does not respond").to_owned());
         ConnectError { error, kind: ConnectErrorKind::Unanswered }
     }
+
+    /// Converts the error of an attempt that used `verify-full` only because no `sslmode` is set.
+    pub fn with_default_sslmode(cause: sqlx::Error) -> ConnectError {
+        let needs_advice = is_tls_failure(&cause);
+        let mut failed = ConnectError::from(cause);
+        if needs_advice && let StoreError::Unusable(why) = &mut failed.error {
+            *why = format!("{why}. {DEFAULT_SSLMODE_ADVICE}");
+        }
+        failed
+    }
 }
 
 impl From<sqlx::Error> for ConnectError {
@@ -262,6 +284,14 @@ impl From<sqlx::Error> for ConnectError {
 impl From<ConnectError> for StoreError {
     fn from(failed: ConnectError) -> StoreError {
         failed.error
+    }
+}
+
+fn is_tls_failure(error: &sqlx::Error) -> bool {
+    match error {
+        sqlx::Error::Tls(_) => true,
+        sqlx::Error::Io(io) => io.kind() == std::io::ErrorKind::InvalidData,
+        _ => false,
     }
 }
 

@@ -8,13 +8,15 @@ use crate::store::postgres::settings::PostgresSettings;
 
 /// The settings of every session. Sequential scans, hash joins and merge joins are disabled, because all lookups are by
 /// key. If they were enabled, a planner without statistics would read whole tables.
-const SESSION_SETTINGS: [(&str, &str); 8] = [
+const SESSION_SETTINGS: [(&str, &str); 9] = [
     ("default_transaction_isolation", "read committed"),
     // Makes acknowledged commands survive a crash, whatever the role's defaults are.
     ("synchronous_commit", "on"),
     // The dealer must receive warnings, because the server sends one if no standby has confirmed a commit.
     ("client_min_messages", "warning"),
     ("search_path", "public"),
+    // A statement that row security would filter fails instead. A hidden staff record would lift a suspension.
+    ("row_security", "off"),
     ("enable_seqscan", "off"),
     ("enable_hashjoin", "off"),
     ("enable_mergejoin", "off"),

@@ -16,7 +16,7 @@ use super::link::heartbeat::connect_to_primary;
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
-use super::schema::{compare_schema, table_names};
+use super::schema::{compare_schema, row_security, table_names};
 use super::settings::PostgresSettings;
 use crate::store::schema::require_complete_schema;
 use crate::store::{StoreError, migrations};
@@ -32,9 +32,11 @@ static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| migrations::postgres_mi
 /// those of sqlx. The advisory lock excludes other migrations, and its key is "razz" in ASCII.
 ///
 /// The search path is set because the schema's functions expect the tables in `public`. With the default path, the
-/// tables would be created in a schema named after the role, if one exists.
+/// tables would be created in a schema named after the role, if one exists. Row security must not hide the schema's
+/// version, or the rows that a migration changes.
 const BEGIN_STEP: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT \
-                     pg_advisory_xact_lock(1918990970); SET LOCAL search_path = public";
+                     pg_advisory_xact_lock(1918990970); SET LOCAL search_path = public; \
+                     SET LOCAL row_security = off";
 
 /// How many times a migration tries to take its locks. The pause between attempts lets dealers catch up.
 const LOCK_ATTEMPTS: u32 = 30;
@@ -256,7 +258,7 @@ pub(super) async fn check_schema_version(pool: &Arc<Pool>) -> Result<(), StoreEr
     Ok(())
 }
 
-/// Whether a store opens although a missing table, column or function makes the checks of its role fail.
+/// Whether a store opens although row security, or a missing table, column or function, makes its checks fail.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum AlteredSchema {
     MayFail,
@@ -265,6 +267,16 @@ pub(super) enum AlteredSchema {
 
 /// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
 pub(super) async fn check_database_at_startup(pool: &Arc<Pool>, altered: AlteredSchema) -> Result<(), StoreError> {
+    match altered {
+        AlteredSchema::MayFail => row_security::require_none(pool).await?,
+        // An audit must be able to report this. The function still tells whether this build is too old.
+        AlteredSchema::IsTolerated if row_security::hides_version(pool).await? => {
+            let oldest = pool.read(oldest_dealer_query).await?.pop().map_or(0, |(oldest,)| oldest);
+            return check_newer_schema_is_usable(oldest, oldest);
+        }
+        AlteredSchema::IsTolerated => {}
+    }
+
     if pool.read(has_migrations_query).await? == [(true,)] {
         migrations::reject_pre_release_schema(&pool.read(checksums_query).await?)?;
     }

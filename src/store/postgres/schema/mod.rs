@@ -6,6 +6,7 @@
 
 mod expected;
 pub(super) mod keys;
+pub(super) mod row_security;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -159,6 +160,11 @@ async fn compare_columns(
 }
 
 async fn is_schema_newer(pool: &Arc<Pool>) -> Result<bool, StoreError> {
+    // A failed read would end the comparison, and so hide the differences.
+    if row_security::hides_version(pool).await? {
+        return Ok(false);
+    }
+
     let known = migrations::newest_version(&migrations::postgres_migrator(&[]));
     let sql = "SELECT EXISTS (SELECT FROM public._sqlx_migrations WHERE success AND version > $1)";
     Ok(pool.read_catalog::<(bool,)>(|| query_as(sql).bind(known)).await? == [(true,)])

@@ -39,6 +39,13 @@ impl Address {
     pub fn is_socket(&self) -> bool {
         self.host.starts_with(['/', '\0'])
     }
+
+    /// Whether a connection stays on this machine. No name is resolved, because a DNS answer can be forged.
+    pub fn is_local(&self) -> bool {
+        self.is_socket()
+            || self.host.eq_ignore_ascii_case("localhost")
+            || self.host.parse().is_ok_and(|ip: IpAddr| ip.to_canonical().is_loopback())
+    }
 }
 
 impl std::fmt::Display for Address {

@@ -45,13 +45,18 @@ impl CredentialSources {
         CredentialSources { root_file: TlsSettings::root_file(&parameters), address, parameters, role, database }
     }
 
+    /// Whether the server must prove its identity only because no `sslmode` is set.
+    pub fn verifies_by_default(&self) -> bool {
+        self.parameters.get("sslmode").is_none() && !self.address.is_local()
+    }
+
     /// Loads the current credentials. This blocks, because it reads files. `ip` has the effect of `hostaddr`.
     pub fn load(&self, ip: Option<IpAddr>) -> Result<Credentials, String> {
         let CredentialSources { parameters, role, .. } = self;
         let host = ip.map_or_else(|| self.address.host.clone(), |ip| ip.to_string());
         let address = &Address { host, ..self.address.clone() };
         let root_file = self.root_file.clone().or_else(|| TlsSettings::root_file(parameters));
-        let tls = TlsSettings::new(parameters, root_file, address.is_socket())?;
+        let tls = TlsSettings::new(parameters, root_file, &self.address)?;
         let mut warnings = Vec::new();
         let bytes = parameters.password.clone().or_else(|| self.read_passfile(&mut warnings)).unwrap_or_default();
         let mode = tls.mode;

@@ -1,4 +1,4 @@
-//! Connects to one server in the same way as libpq would with the same URL.
+//! Connects to one server as libpq would with the same URL, except for the default `sslmode`.
 
 mod address;
 mod binding;
@@ -96,7 +96,12 @@ impl Endpoint {
         let opened = fallback::connect_to_any_address(open(None), addresses, |ip| open(Some(ip)), self.fallback_delay);
 
         let opened = tokio::time::timeout(self.connect_timeout.unwrap_or(Duration::MAX), Box::pin(opened)).await;
-        Ok(opened.map_err(|_| ConnectError::unanswered(Some("no response within connect_timeout")))??)
+        let opened = opened.map_err(|_| ConnectError::unanswered(Some("no response within connect_timeout")))?;
+        if self.sources.verifies_by_default() {
+            opened.map_err(ConnectError::with_default_sslmode)
+        } else {
+            Ok(opened?)
+        }
     }
 
     /// Connects with libpq's fallbacks: `sslmode=allow` retries with TLS, and `sslmode=prefer` retries without it.

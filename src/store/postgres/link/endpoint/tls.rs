@@ -11,6 +11,7 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{ClientConfig, Error, InconsistentKeys, SupportedProtocolVersion};
 
+use super::address::Address;
 use crate::input;
 use crate::postgres_url::Parameters;
 use crate::trust::{self, Verifier};
@@ -60,14 +61,21 @@ impl TlsSettings {
     }
 
     /// Parses the TLS parameters. As in libpq, a Unix socket never uses TLS.
-    pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, is_socket: bool) -> Result<TlsSettings, String> {
+    ///
+    /// Unlike in libpq, the default mode for another machine is `verify-full`. With `prefer`, whoever intercepts the
+    /// connection can decline TLS and ask for the password.
+    pub fn new(parameters: &Parameters, root_file: Option<PathBuf>, server: &Address) -> Result<TlsSettings, String> {
         let uses_system_roots = parameters.has_value("sslrootcert", "system");
-        let mode_name = parameters.get("sslmode").unwrap_or(if uses_system_roots { "verify-full" } else { "prefer" });
+        let default_mode = if server.is_local() && !uses_system_roots { "prefer" } else { "verify-full" };
+        let mode_name = parameters.get("sslmode").unwrap_or(default_mode);
         if uses_system_roots && mode_name != "verify-full" {
             return Err("sslrootcert=system needs sslmode=verify-full: anybody can get a public certificate".to_owned());
         }
-        let mode =
-            if is_socket { PgSslMode::Disable } else { mode_name.parse().map_err(|_| "sslmode is not valid")? };
+        let mode = if server.is_socket() {
+            PgSslMode::Disable
+        } else {
+            mode_name.parse().map_err(|_| "sslmode is not valid")?
+        };
 
         let roots = if uses_system_roots { TrustedRoots::System } else { TrustedRoots::for_mode(mode, root_file)? };
         let crl_file =
