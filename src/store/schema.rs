@@ -15,7 +15,8 @@ pub(crate) trait SchemaAudit: Send + Sync {
     /// not read the catalogue.
     async fn compare_schema(&self) -> Result<SchemaComparison, StoreError>;
 
-    /// Lists the unique keys that the database does not enforce.
+    /// Lists the unique keys that the database does not enforce. A login that may not read the catalogue gets a
+    /// warning in the log, and an empty list.
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError>;
 
     /// Reads the whole database, and describes the first places where an index or a page is inconsistent. Only SQLite

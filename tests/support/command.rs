@@ -10,6 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use razz_dealer::client::Client;
+use razz_dealer::keyfile;
 use razz_dealer::world::World;
 
 pub use crate::program::program;
@@ -189,8 +190,14 @@ pub struct ServeProcess {
 }
 
 impl ServeProcess {
-    /// Starts a dealer on a free port, with the SQLite file `database`.
+    /// Starts a dealer on a free port, with the SQLite file `database`. An existing file without a deck key gets a new
+    /// one, because many tests write its hands with a key that is only in memory.
     pub fn start(database: &Path) -> ServeProcess {
+        let key = database.with_added_extension("key");
+        if database.exists() && !key.exists() {
+            keyfile::load_or_create(&key, &World::system()).expect("a deck key");
+        }
+
         let url = format!("sqlite:{}", database.display());
         ServeProcess::spawn(command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]))
     }

@@ -8,6 +8,8 @@ use zeroize::Zeroizing;
 use crate::config::{DatabaseUrl, KeysConfig};
 use crate::fairness::SealingKeys;
 use crate::keyfile;
+use crate::os::shell_quote_if_needed;
+use crate::store::Store;
 use crate::world::World;
 
 /// The environment variable that holds deck keys. There is no matching option, because every user of the machine can
@@ -63,20 +65,30 @@ fn load_key_file(path: &Path) -> anyhow::Result<SealingKeys> {
     keyfile::load(path)?.with_context(|| format!("key file {} does not exist: {advice}", path.display()))
 }
 
-/// Loads the key file next to an SQLite database, and creates the file if it is missing. There is no race, because only
-/// the one process that writes to the database calls this function.
-pub(in crate::cli) fn load_or_create_keys(path: &Path, is_new: bool, world: &World) -> anyhow::Result<SealingKeys> {
-    let is_missing = !path.exists();
-    if !is_new && is_missing {
-        tracing::warn!(
-            key = %path.display(),
-            "the key file was missing, so a new key is being created. Open hands whose decks were encrypted with the \
-             old key cannot continue, and can only be voided"
-        );
+/// Loads the key file next to an SQLite database. A missing file is created only if there are no decks. Otherwise
+/// play would go on with a second key, whose decks are lost when somebody copies the first one back.
+///
+/// There is no race, because only the one process that writes to the database calls this function.
+pub(in crate::cli) async fn load_or_create_keys(
+    path: &Path,
+    store: &dyn Store,
+    world: &World,
+) -> anyhow::Result<SealingKeys> {
+    if let Some(keys) = keyfile::load(path)? {
+        return Ok(keys);
     }
+
+    let decks = store.decks(None, 1).await.context("cannot check whether the database has decks")?;
+    anyhow::ensure!(
+        decks.is_empty(),
+        "the database has encrypted decks, but the key file {} is missing. Restore it from a backup, or name it with \
+         --key-file. If the key is lost for good, run `razz-dealer keys new {}`: open hands can then only be voided, \
+         and the hole cards of past hands stay unreadable",
+        path.display(),
+        shell_quote_if_needed(path)
+    );
+
     let keys = keyfile::load_or_create(path, world)?;
-    if is_missing {
-        tracing::info!(key_file = %path.display(), "created the deck key: {BACKUP_ADVICE}");
-    }
+    tracing::info!(key_file = %path.display(), "created the deck key: {BACKUP_ADVICE}");
     Ok(keys)
 }

@@ -29,8 +29,8 @@ use crate::evidence::Verifier;
 use crate::fairness::SealingKeys;
 use crate::grpc::{self, Callers, Incoming};
 use crate::os;
+use crate::store::Store;
 use crate::store::schema::require_complete_schema;
-use crate::store::{Store, StoreError};
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 use checks::ValidatedConfig;
@@ -76,8 +76,17 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
     }
     let (store, writable) = database_guard::open(&url, &config.postgres).await?;
-    require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
-    let keys = prepare_deck_keys(&url, keys, &*store, &world).await?;
+    let checks = async {
+        require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
+        prepare_deck_keys(&url, keys, &*store, &world).await
+    };
+    let keys = match checks.await {
+        Ok(keys) => keys,
+        Err(error) => {
+            store.close().await;
+            return Err(error);
+        }
+    };
 
     let limits = Limits {
         cache_bytes: config.cache_mib as usize * 1024 * 1024,
@@ -121,23 +130,15 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     Ok(CLEAN)
 }
 
-/// Closes the store and fails if a unique key is missing. Without one, a retried payment is booked twice, or two
-/// dealers both commit the same turn.
-async fn require_unique_keys(store: &dyn Store) -> Result<(), StoreError> {
+/// Fails if a unique key is missing. Without one, a retried payment is booked twice, or two dealers both commit the
+/// same turn.
+async fn require_unique_keys(store: &dyn Store) -> anyhow::Result<()> {
     let Some(schema) = store.parts().schema else { return Ok(()) };
-    let missing = schema.missing_keys().await.unwrap_or_else(|error| {
-        tracing::warn!(%error, "the unique keys were not checked, because the database's catalogue cannot be read");
-        Vec::new()
-    });
-
-    if !missing.is_empty() {
-        store.close().await;
-    }
-    require_complete_schema(&[], &missing)
+    let missing = schema.missing_keys().await.context("cannot check the unique keys")?;
+    Ok(require_complete_schema(&[], &missing)?)
 }
 
-/// Returns the configured deck keys, or else those next to an SQLite database. If the current key was retired, closes
-/// the store and fails.
+/// Returns the configured deck keys, or else those next to an SQLite database. Fails if the current key was retired.
 async fn prepare_deck_keys(
     url: &DatabaseUrl,
     configured: Option<SealingKeys>,
@@ -145,19 +146,16 @@ async fn prepare_deck_keys(
     world: &World,
 ) -> anyhow::Result<SealingKeys> {
     let keys = match (configured, url.key_path()) {
-        (None, Some(path)) => {
-            let is_new = !path.exists() && store.decks(None, 1).await.is_ok_and(|decks| decks.is_empty());
-            deck_keys::load_or_create_keys(&path, is_new, world)?
-        }
+        (None, Some(path)) => deck_keys::load_or_create_keys(&path, store, world).await?,
         (configured, _) => configured.context(deck_keys::NEEDS_KEY_FILE)?,
     };
 
     let current = keys.current().id();
     let is_retired = store.old_keys().await?.get(&current.0[..]) == Some(&true);
-    if is_retired {
-        store.close().await;
-        anyhow::bail!("key {current} was retired and cannot encrypt new decks: put the new key first in --key-file");
-    }
+    anyhow::ensure!(
+        !is_retired,
+        "key {current} was retired and cannot encrypt new decks: put the new key first in --key-file"
+    );
     Ok(keys)
 }
 

@@ -7,6 +7,7 @@ use sqlx::types::Uuid;
 use tokio::task::AbortHandle;
 
 use super::PostgresStore;
+use super::error::is_missing_privilege;
 use super::migrate::{check_schema_version, oldest_dealer_query};
 use super::read::scope::HandScope;
 use super::read::{audit, hand_lists, lists, state};
@@ -331,6 +332,12 @@ impl SchemaAudit for PostgresStore {
     }
 
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {
-        schema::read_missing_keys(&self.pool).await
+        match schema::read_missing_keys(&self.pool).await {
+            Err(error) if is_missing_privilege(&error) => {
+                tracing::warn!(%error, "the unique keys were not checked: this role may not read the catalogue");
+                Ok(Vec::new())
+            }
+            missing => missing,
+        }
     }
 }
