@@ -52,13 +52,17 @@ x-dealer: &dealer
       condition: service_completed_successfully
     migrate:
       condition: service_completed_successfully
+    deck-key:
+      condition: service_completed_successfully
     log-key:
       condition: service_completed_successfully
 
 x-dealer-settings: &dealer-settings
   RAZZ_LISTEN: 0.0.0.0:50051
+  # Nothing here uses TLS. The networks are internal, and the published ports are on 127.0.0.1.
+  RAZZ_PLAIN_HTTP: 1
   RAZZ_TOKEN_KEYS: /keys/tokens.json
-  RAZZ_DATABASE: postgres://dealer@postgres/razz
+  RAZZ_DATABASE: postgres://dealer@postgres/razz?sslmode=disable
   # In the URL, characters such as @ and / would need encoding.
   PGPASSWORD: ${DEALER_PASSWORD:?run ./make-passwords first}
   RAZZ_KEY_FILE: /keys/razz.key
@@ -91,9 +95,10 @@ services:
     restart: "no"
     environment:
       RAZZ_LISTEN: 0.0.0.0:50051
+      RAZZ_PLAIN_HTTP: 1
       RAZZ_HTTP_JSON: 1
       RAZZ_TOKEN_KEYS: /keys/restore.json
-      RAZZ_DATABASE: postgres://dealer@postgres/razz
+      RAZZ_DATABASE: postgres://dealer@postgres/razz?sslmode=disable
       PGPASSWORD: ${DEALER_PASSWORD:?run ./make-passwords first}
       RAZZ_KEY_FILE: /keys/razz.key
     networks: [published, database]
@@ -120,8 +125,9 @@ services:
     <<: *locked-down
     profiles: [console]
     build: *build
-    command: [console, --connect, "envoy:50051", --listen, "0.0.0.0:8080"]
+    command: [console, --connect, "http://envoy:50051", --listen, "0.0.0.0:8080"]
     environment:
+      RAZZ_PLAIN_HTTP: 1
       # From .env: the current key and the old ones, with spaces between them.
       RAZZ_VERIFIER_KEY:
       TZ: ${CONSOLE_TIME_ZONE:-UTC}
@@ -136,8 +142,8 @@ services:
     healthcheck:
       disable: true
 
-  # Runs at each start, and stops when it is done. Creates two keys if they do not exist. One encrypts decks. The other
-  # one signs the callers' tokens, and the dealers see only its public part.
+  # Runs at each start, and stops when it is done. Creates the key that signs the callers' tokens, if it does not
+  # exist. The dealers see only its public part.
   keys:
     <<: *locked-down
     build:
@@ -145,8 +151,6 @@ services:
       target: setup
     command:
       - |
-        set -e
-        test -e /keys/razz.key || razz-dealer keys new /keys/razz.key
         test -e /tokens/tokens.pem || razz-dealer tokens new-key /tokens/tokens.pem --jwks /keys/tokens.json
     network_mode: none
     volumes:
@@ -159,7 +163,7 @@ services:
     build: *build
     command: [migrate]
     environment:
-      RAZZ_OWNER_DATABASE: postgres://owner@postgres/razz
+      RAZZ_OWNER_DATABASE: postgres://owner@postgres/razz?sslmode=disable
       PGPASSWORD: ${OWNER_PASSWORD:?run ./make-passwords first}
     networks: [database]
     depends_on:
@@ -167,6 +171,37 @@ services:
         condition: service_healthy
     healthcheck:
       disable: true
+
+  # Runs at each start, and stops when it is done. Creates the key that encrypts decks, but only for a database without
+  # any. Otherwise play would go on with a second key, whose decks are lost when somebody copies the first one back.
+  deck-key:
+    <<: *locked-down
+    build:
+      <<: *build
+      target: setup
+    command:
+      - |
+        set -e
+        test ! -e /keys/razz.key || exit 0
+        needed=$$(razz-dealer keys list)
+        if test -n "$$needed"; then
+          echo "The database has encrypted decks, but /keys/razz.key is missing. It needs:"
+          echo "$$needed"
+          echo "Put the key back from a backup, as in docs/operate/restore-compose.md. If it is lost for good, run:"
+          echo "  docker compose run --rm keys 'razz-dealer keys new /keys/razz.key'"
+          echo "Open hands can then only be voided, and the hole cards of past hands stay unreadable."
+          exit 2
+        fi >&2
+        razz-dealer keys new /keys/razz.key
+    environment:
+      RAZZ_DATABASE: postgres://dealer@postgres/razz?sslmode=disable
+      PGPASSWORD: ${DEALER_PASSWORD:?run ./make-passwords first}
+    volumes:
+      - keys:/keys
+    networks: [database]
+    depends_on:
+      migrate:
+        condition: service_completed_successfully
 
   # Runs at each start, and stops when it is done. Creates the key of the log if it does not exist, and starts the log.
   # It starts the log only once, and only for a key that it has created. Otherwise the owner of the database could
@@ -192,13 +227,16 @@ services:
     environment:
       LOG_NAME:
       RAZZ_TLOG_KEY_FILE:
-      RAZZ_DATABASE: postgres://dealer@postgres/razz
+      RAZZ_DATABASE: postgres://dealer@postgres/razz?sslmode=disable
       PGPASSWORD: ${DEALER_PASSWORD:?run ./make-passwords first}
     volumes:
       - keys:/keys
     networks: [database]
     depends_on:
       migrate:
+        condition: service_completed_successfully
+      # If the whole volume is lost, that service fails before this one creates a key.
+      deck-key:
         condition: service_completed_successfully
 
   postgres:

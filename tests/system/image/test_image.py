@@ -137,10 +137,10 @@ class Image(unittest.TestCase):
         port = self.start_postgres()
         containers = {
             name: Container(image(SERVICES[name]["build"]["target"]), SERVICES[name].get("volumes", []))
-            for name in ("keys", "migrate", "log-key", "dealer-1")
+            for name in ("keys", "migrate", "deck-key", "log-key", "dealer-1")
         }
         # These run again at every start.
-        for name in ("keys", "migrate", "log-key") * 2:
+        for name in ("keys", "migrate", "deck-key", "log-key") * 2:
             command = [word.replace("$$", "$") for word in SERVICES[name]["command"]]
             run(*containers[name].entrypoint(*command, PGPORT=port, **environment(name)))
         issue = re.findall(r"'(razz-dealer tokens issue [^']*)'", (ROOT / "docs/operate/containers.md").read_text())[0]

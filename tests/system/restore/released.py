@@ -74,6 +74,17 @@ def without_the_old_database(server: Node) -> None:
     print("ok: a backup of 0.4.0, with a list that the operator has written")
 
 
+def check_missing_deck_key(terminal: Terminal) -> None:
+    """Compose replaces a deck key only on the operator's command."""
+    terminal.run("docker compose stop dealer-1 dealer-2 && rm keys/razz.key")
+
+    refusal = terminal.run("docker compose up --detach 2>&1", exit_code=2)
+
+    assert "razz.key is missing" in refusal and not (terminal.folder / "keys/razz.key").exists(), refusal
+    terminal.run(block("keys new /keys/razz.key", (ROOT / "docs/operate/keys.md").read_text()))
+    terminal.run("docker compose up --detach")
+
+
 def with_compose(server: Node) -> None:
     with Terminal(server, "With Compose") as terminal:
         install(terminal, server)
@@ -86,6 +97,7 @@ def with_compose(server: Node) -> None:
         check_first_dealer(terminal.first_dealer(terminal.folder / "first.log"), output, stolen)
         assert terminal.follow(9, 11).strip() == "1 of 1 requests are done"
         finish(terminal, hands, stolen, terminal.issue("olga", "operator", key="tokens/tokens.pem"))
+        check_missing_deck_key(terminal)
     print("ok: a backup of 0.4.0, with the services of Compose")
 
 
