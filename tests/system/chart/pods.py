@@ -105,10 +105,10 @@ def check_dealer(node: Node, pod: Object, served: list[str], posts: list[bytes])
 def main(node: Node) -> None:
     run("tests/postgres", "tls", node.folder)
     run(BINARY, "tlog", "new-key", node.folder / "log.key", "--name", "poker.example/razz/1")
-    caller = ["--role", "platform", "--role", "cashier", "--name", "lobby", "--days", "1"]
-    (node.folder / "token").write_text(run(BINARY, "tokens", "issue", "--key", node.folder / "tokens.pem", *caller))
     posts: list[bytes] = []
     provider = start_provider(node, posts)
+    caller = ["--role", "platform", "--role", "cashier", "--name", "lobby", "--days", "1", "--issuer", provider]
+    (node.folder / "token").write_text(run(BINARY, "tokens", "issue", "--key", node.folder / "tokens.pem", *caller))
     node.secrets |= {
         "razz-database-ca": {"ca.crt": node.read("tls/ca.crt")},
         "other-ca": {"ca.crt": node.read("tls/other.crt")},
@@ -127,6 +127,8 @@ def main(node: Node) -> None:
     values = {
         "database": {"host": node.address},
         "access": {"tokenKeysUrl": provider},
+        "settings": {"RAZZ_TOKEN_ISSUER": provider},
+        "plainHttp": False,
         "webhooks": {"books": "books"},
         "trustedCa": {"configMap": "company", "key": "bundle.pem"},
         "tls": {"secret": "tls"},
