@@ -124,11 +124,11 @@ enum Command {
     #[command(after_help = "Press Ctrl-C to stop. If the output is not a terminal, each event is printed as a line. \
                             Set NO_COLOR=1 to turn colours off.")]
     Watch(watch::WatchArgs),
-    /// Fill a table of a running service with simple players. Never use it in production.
+    /// Fill a table of a running service with simple players.
     #[command(
         after_help = "The bots share the table with real players. They deal the next hand, unless the table does \
-                            so automatically.\n\nNever use this with a production service: the bots, their chips and \
-                            their table cannot be deleted."
+                            so automatically.\n\nThe bots, their chips and their table cannot be deleted, so the \
+                            command refuses a service that has access control and other wallets."
     )]
     Bots(bots::BotsArgs),
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::task::spawn_blocking;
 
-use super::load_guard::{self, Purpose};
+use super::live_room::{self, Purpose};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::{database, error_hints};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE, exit_code};
@@ -28,8 +28,8 @@ use crate::world::World;
 #[command(group(clap::ArgGroup::new("length").required(true)))]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of the command")]
 pub struct LoadArgs {
-    /// The services to call. Each call goes to a randomly chosen one. Never use a production service: the tables and
-    /// chips stay in its database forever. Without this option, a service is started in this process.
+    /// The services to call. Each call goes to a randomly chosen one. Without this option, a service is started in this
+    /// process.
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with = "database")]
     connect: Vec<Address>,
 
@@ -106,6 +106,11 @@ pub struct LoadArgs {
     #[arg(long, value_name = "URL", conflicts_with = "hands")]
     scratch: Option<String>,
 
+    /// Also run if the database, or a service with access control, has other wallets. The tables, players and chips
+    /// stay there forever.
+    #[arg(long)]
+    allow_live_room: bool,
+
     /// Print the report as a JSON object.
     #[arg(long)]
     json: bool,
@@ -122,8 +127,10 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
     }
 
     for (url, purpose) in [(&args.database, Purpose::Play), (&args.scratch, Purpose::Scratch)] {
-        if let Some(url) = url {
-            Box::pin(load_guard::check_database(url, &args.postgres, purpose)).await?;
+        if let Some(url) = url
+            && !args.allow_live_room
+        {
+            Box::pin(live_room::check_database(url, &args.postgres, purpose)).await?;
         }
     }
 
@@ -147,8 +154,8 @@ pub async fn run(args: LoadArgs) -> anyhow::Result<u8> {
         Some(service) => vec![service.addr().into()],
         None => resolve_addresses(&args).await?,
     };
-    if service.is_none() {
-        load_guard::check_services(&addresses).await;
+    if service.is_none() && !args.allow_live_room {
+        Box::pin(live_room::check_services(&addresses)).await?;
     }
 
     let plan = build_plan(&args, addresses, scratch.clone());

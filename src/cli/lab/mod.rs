@@ -1,6 +1,6 @@
 //! Commands that test and measure the service.
 
+pub(super) mod live_room;
 pub mod load;
-mod load_guard;
 pub mod replay;
 pub mod rng_report;

@@ -7,6 +7,7 @@ use tokio::sync::oneshot;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::parse_chips;
 use crate::cli::exit::CLEAN;
+use crate::cli::lab::live_room;
 use crate::cli::output::warn;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Client};
@@ -38,6 +39,9 @@ pub struct BotsArgs {
     /// table has seven seats. The bots cut at any table that allows it.
     #[arg(long, value_name = "SECONDS", value_parser = parse_cut_time, conflicts_with = "table")]
     cut_time: Option<prost_types::Duration>,
+    /// Also play if the service has access control and other wallets. The bots and their chips stay there forever.
+    #[arg(long)]
+    allow_live_room: bool,
     /// The address of the service, such as `localhost:50051`.
     #[arg(long, env = "RAZZ_LISTEN", default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
@@ -64,6 +68,9 @@ fn parse_cut_time(text: &str) -> Result<prost_types::Duration, &'static str> {
 pub(in crate::cli) async fn run(args: BotsArgs) -> anyhow::Result<u8> {
     let world = World::system();
     let mut client = args.access.connect(&args.connect).await?;
+    if !args.allow_live_room {
+        Box::pin(live_room::check_service(client.clone(), &args.connect)).await?;
+    }
 
     let wanted = usize::from(args.players);
     let at_new_table = if args.cut_time.is_some() { wanted.min(Cut::MAX_SEATS.into()) } else { wanted };

@@ -7,7 +7,7 @@ use crate::dealer::DeckKey;
 use crate::identity::{Caller, Role};
 use crate::pb;
 
-pub fn server_info(caller: &Caller, play_stopped: bool) -> pb::GetServerInfoResponse {
+pub fn server_info(caller: &Caller, play_stopped: bool, sandbox: bool) -> pb::GetServerInfoResponse {
     pb::GetServerInfoResponse {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         caller_name: caller.name.clone(),
@@ -15,6 +15,7 @@ pub fn server_info(caller: &Caller, play_stopped: bool) -> pb::GetServerInfoResp
         player_id: caller.player.as_ref().map(ToString::to_string).unwrap_or_default(),
         expire_time: caller.expires.map(timestamp),
         play_stopped,
+        sandbox,
     }
 }
 

@@ -20,7 +20,7 @@ impl ServerService for ServerApi {
         request: Request<pb::GetServerInfoRequest>,
     ) -> Result<Response<pb::GetServerInfoResponse>, Status> {
         let (requester, _) = access::authorise(request)?;
-        Ok(Response::new(convert::server_info(&requester.caller, self.0.is_play_stopped())))
+        Ok(Response::new(convert::server_info(&requester.caller, self.0.is_play_stopped(), self.0.is_sandbox())))
     }
 
     async fn list_deck_keys(

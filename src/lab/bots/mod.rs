@@ -40,6 +40,10 @@ const LOST_RACE_REASONS: [&str; 13] = [
     "TABLE_CLOSED",
 ];
 
+pub(crate) fn is_bot(player: &str) -> bool {
+    BOT_IDS.contains(&player)
+}
+
 /// Returns how many of the first `bots` bots can play at `table`: those already seated, plus one for each free seat.
 ///
 /// # Errors
