@@ -147,6 +147,9 @@ pub enum DealerError {
         /// Whether the request was for a tournament table.
         is_tournament: bool,
     },
+    /// Closing the table would leave players and their chips at it.
+    #[error("players are still seated at this table: set after_hand, which cashes them out and then closes it")]
+    PlayersSeated,
 }
 
 /// The limit that was reached.

@@ -32,7 +32,7 @@ use tokio::sync::OwnedSemaphorePermit;
 pub use cancel::run_to_completion;
 #[doc(hidden)]
 pub use command::Payment;
-pub(crate) use command::{DeckRequest, Rights};
+pub(crate) use command::{DeckRequest, Rights, SEVERAL_CASES};
 pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, SettingsUpdate, TableRequest};
 pub use error::{DealerError, InvalidFields, LimitKind};
 pub use jobs::{IdleHands, Presence, SettlementRound};

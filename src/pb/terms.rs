@@ -199,3 +199,18 @@ pub(crate) fn format_players(players: &RangeInclusive<i32>, seat_count: i32) -> 
         (first, last) => format!("{first}-{last}"),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn summary_of_an_older_table_says_that_its_caps_have_a_gap() {
+        let caps = vec![crate::pb::RakeCap { player_count: 2, max_rake: 10 }];
+        let rake = Some(Rake { amount: 1, step: 20, caps, ..Rake::default() });
+
+        let summary = summarise_rake(&TableSettings { seat_count: 3, rake, ..TableSettings::default() });
+
+        assert_eq!(summary, "Rake 5%, not always capped");
+    }
+}

@@ -56,6 +56,28 @@ impl StaffKind {
     }
 }
 
+/// The name by which a request selects the shared case, whose stored ID is empty. Before release 0.9.0, that case
+/// received all suspensions without an ID. No other ID contains a space.
+pub const SHARED_CASE: &str = "shared case";
+
+const UNNAMED_CASE_PREFIX: &str = "unnamed-";
+/// The number of bytes whose hexadecimal digits follow the prefix.
+const UNNAMED_CASE_BYTES: usize = 8;
+
+/// Returns the ID of the case that a suspension without a case ID opens. It depends only on the request's ID, so a
+/// repetition after a restore opens the same case. `deploy/after-restore` computes it too.
+pub fn unnamed_case_id(request_id: &str) -> String {
+    format!("{UNNAMED_CASE_PREFIX}{}", hex::encode(&Sha256::digest(request_id)[..UNNAMED_CASE_BYTES]))
+}
+
+/// Whether this stored ID belongs to the shared case, or to a case that a suspension without an ID has opened.
+pub fn is_unnamed_case(id: &str) -> bool {
+    let is_digest = |digits: &str| {
+        digits.len() == 2 * UNNAMED_CASE_BYTES && digits.bytes().all(|digit| matches!(digit, b'0'..=b'9' | b'a'..=b'f'))
+    };
+    id.is_empty() || id.strip_prefix(UNNAMED_CASE_PREFIX).is_some_and(is_digest)
+}
+
 /// A staff record before it is stored.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StaffRequest {
@@ -67,7 +89,7 @@ pub struct StaffRequest {
     /// The request ID, which is unique per subject.
     pub id: String,
     pub hash: Vec<u8>,
-    /// The ID of the suspension case. Empty if the request specified no case, and for revocations, pauses and stops.
+    /// The ID of the suspension case. Empty for the shared case, and for revocations, pauses and stops.
     pub case_id: String,
 }
 

@@ -12,6 +12,7 @@ use crate::cli::exit::{CLEAN, UNAVAILABLE, exit_code};
 use crate::cli::output::warn;
 use crate::engine::{Currency, PlayerId};
 use crate::pb;
+use crate::store::staff::SHARED_CASE;
 use crate::text::escape_for_terminal;
 
 fn build_help(effect: &str, roles: &str) -> String {
@@ -26,8 +27,8 @@ const SUSPEND_HELP: &str = "\
 A suspension applies to all currencies. At a cash table, the player finishes the current hand and then leaves. In a
 tournament, the player sits out and keeps paying antes.
 
-Each suspension belongs to a case, and all suspensions without --case-id share one case. The player is suspended while
-any of their cases is open, and withdrawals are blocked while any case blocks them. A second suspension in the same case
+Each suspension belongs to a case, and each run without --case-id opens a new one. The player is suspended while any of
+their cases is open, and withdrawals are blocked while any case blocks them. A second suspension with the same --case-id
 replaces the first.";
 const REINSTATE_HELP: &str = "\
 Ends one case, and lists any other open cases that keep the player suspended. The exit code is 0 even if some remain.
@@ -87,7 +88,8 @@ pub(in crate::cli) struct SeizeArgs {
     /// The currency of the wallet. If omitted, the default currency is used.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     currency: Option<Currency>,
-    /// The ID of an open case of the player. If omitted, their shared case is used, which is the case without an ID.
+    /// The ID of an open case of the player. If omitted, the player must have exactly one open case that was opened
+    /// without an ID.
     #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
     case_id: Option<String>,
     /// The idempotency key, which the player can read. Runs with the same key take the chips only once. If omitted,
@@ -109,8 +111,8 @@ pub(in crate::cli) enum StaffCommand {
         /// Also block the player's withdrawals.
         #[arg(long)]
         block_withdrawals: bool,
-        /// Your ID for this case, up to 64 ASCII characters without spaces. All of a player's suspensions without an ID
-        /// share one case.
+        /// Your ID for this case, up to 64 ASCII characters without spaces. If omitted, a new case is opened, and its
+        /// ID is printed.
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
         /// Allow suspending a player who has no wallet yet. With this option, a misspelt player ID is not detected.
@@ -125,7 +127,8 @@ pub(in crate::cli) enum StaffCommand {
         /// The ID of the player to reinstate.
         #[arg(value_name = "PLAYER_ID", value_parser = parse_player)]
         player: PlayerId,
-        /// The ID of the case to end. If omitted, only the player's shared case ends, which is the case without an ID.
+        /// The ID of the case to end. If omitted, the case that was opened without an ID ends. The command fails if
+        /// several such cases are open.
         #[arg(long, value_name = "ID", value_parser = NonEmptyStringValueParser::new())]
         case_id: Option<String>,
         #[command(flatten)]
@@ -250,7 +253,7 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
     let player = request.player_id;
     let record = response.record.unwrap_or_default();
     ensure!(
-        record.case_id == request.case_id,
+        !is_named(&request.case_id) || record.case_id == request.case_id,
         "the service is too old to support cases, so it suspended {player} without a case ID (in the shared case). \
          The new suspension replaces any earlier suspension of this player"
     );
@@ -292,11 +295,11 @@ async fn was_blocked_before(service: &Service, player: &str, number: i64) -> any
 
 async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> anyhow::Result<u8> {
     let player = request.player_id.clone();
-    if !request.case_id.is_empty() {
+    if is_named(&request.case_id) {
         check_case_exists(service, &player, &request.case_id).await?;
     }
 
-    let is_shared = request.case_id.is_empty();
+    let has_no_id = request.case_id.is_empty();
     let pb::ReinstatePlayerResponse { record, open_cases } = service.call(request).await?;
 
     let state = match open_cases.iter().map(|case| case.block_withdrawals).max() {
@@ -306,8 +309,8 @@ async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> an
     };
     let code = print_outcome(record, &format!("{player} {state}"));
     print_cases(&open_cases);
-    if is_shared && !open_cases.is_empty() {
-        warn("without --case-id, only the shared case ends. To end one of these cases, add its --case-id");
+    if has_no_id && !open_cases.is_empty() {
+        warn("to end one of these cases, add its --case-id");
     }
     Ok(code)
 }
@@ -349,11 +352,16 @@ async fn check_case_exists(service: &Service, player: &str, case_id: &str) -> an
     bail!("{player} has no case {case_id:?}: `razz-dealer staff-records --subject {player}` shows their cases")
 }
 
+/// Whether a request's `case_id` is stored as it was sent.
+fn is_named(case_id: &str) -> bool {
+    !case_id.is_empty() && case_id != SHARED_CASE
+}
+
 fn print_cases(open: &[pb::OpenCase]) {
     for case in open {
-        let id = if case.case_id.is_empty() { "(shared)" } else { &case.case_id };
+        let id = if case.case_id.is_empty() { format!("{SHARED_CASE:?}") } else { case.case_id.clone() };
         let block = if case.block_withdrawals { ", blocks withdrawals" } else { "" };
-        say!("  open case {}{block}: {}", escape_for_terminal(id), escape_for_terminal(&case.reason));
+        say!("  open case {}{block}: {}", escape_for_terminal(&id), escape_for_terminal(&case.reason));
     }
 }
 

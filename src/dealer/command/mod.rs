@@ -5,6 +5,7 @@
 //! `retry` recognises a request that was already executed.
 
 mod auto_commands;
+mod cases;
 mod clock_copy;
 mod commit;
 mod context;
@@ -30,6 +31,7 @@ mod tournament;
 mod wallets;
 
 pub(super) use auto_commands::auto_command_request;
+pub(crate) use cases::SEVERAL_CASES;
 pub(super) use clock_copy::is_heartbeat_overdue;
 pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;

@@ -1,11 +1,12 @@
 //! Seizures. A seizure is a withdrawal that no suspension blocks, and that is committed together with a staff record.
 
 use super::MAX_ATTEMPTS;
+use super::cases::{invalid_case, quote_case, select_existing_case, stored_case_id};
 use super::context::RequestContext;
 use super::prepare::prepare_transfer;
 use super::wallets::{Payment, find_original_payment};
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, InvalidFields};
+use crate::dealer::error::DealerError;
 use crate::dealer::state::State;
 use crate::dealer::view::WalletResponse;
 use crate::engine::{Chips, PlayerId};
@@ -44,7 +45,7 @@ impl Dealer {
         let mut withdrawal = Transfer::for_wallet(wallet_key, chips, TransferKind::Withdrawal);
         withdrawal.reference = Some(REFERENCE.into());
         let mut request = context.staff_request(StaffKind::Seize, withdrawal.player.as_str(), reason, case_id);
-        request.hash = seizure_staff_hash(&withdrawal, case_id, reason).to_vec();
+        request.hash = seizure_staff_hash(&withdrawal, stored_case_id(case_id), reason).to_vec();
         let seizure = Seizure { withdrawal, request, context };
 
         let _guard = self.wallet_locks.lock(wallet_key).await?;
@@ -79,11 +80,11 @@ impl Seizure<'_> {
         wallet: StoredWallet,
     ) -> Result<(StaffRecord, Payment), DealerError> {
         // The store checks the case again in its transaction, but reports only a conflict.
-        check_case_is_open(state, &self.request).await?;
+        let request = select_open_case(state, &self.request).await?;
 
         let origin = self.context.build_origin(seizure_hash(&self.withdrawal), state.now());
         let prepared = prepare_transfer(state, self.withdrawal.clone(), &wallet, self.context, origin).await?;
-        let record = state.staff_store()?.commit_seizure(epoch, &prepared, &self.request).await?;
+        let record = state.staff_store()?.commit_seizure(epoch, &prepared, &request).await?;
 
         let tip = prepared.record.tip();
         let wallet = WalletResponse { player: wallet.player, balance: wallet.balance + self.withdrawal.gain(), tip };
@@ -108,17 +109,17 @@ impl Seizure<'_> {
     }
 }
 
-async fn check_case_is_open(state: &State, request: &StaffRequest) -> Result<(), DealerError> {
+/// Returns the seizure with the `case_id` to store. Fails unless that case is open.
+async fn select_open_case(state: &State, request: &StaffRequest) -> Result<StaffRequest, DealerError> {
     let open = state.read_open_cases(&request.subject).await?;
+    let request = select_existing_case(request, &open)?;
     if open.iter().any(|case| case.request.case_id == request.case_id) {
-        return Ok(());
+        return Ok(request);
     }
 
     let player = &request.subject;
-    let expected = match open.first().map(|newest| newest.request.case_id.as_str()) {
+    Err(invalid_case(match open.first() {
         None => format!("an open case, but {player} has none: check the player's ID, or suspend them first"),
-        Some("") => format!("an open case of {player}, such as the shared case, which has no ID"),
-        Some(id) => format!("an open case of {player}, such as {id:?}"),
-    };
-    Err(DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected)] }))
+        Some(newest) => format!("an open case of {player}, such as {}", quote_case(&newest.request.case_id)),
+    }))
 }

@@ -2,29 +2,30 @@
 
 use std::time::Duration;
 
+use super::cases::{invalid_case, select_existing_case, stored_case_id, with_case};
 use super::context::RequestContext;
 use super::retry;
 use crate::dealer::Dealer;
-use crate::dealer::error::{DealerError, InvalidFields};
+use crate::dealer::error::DealerError;
 use crate::dealer::state::State;
 use crate::engine::PlayerId;
 use crate::ledger::HOUSE;
 use crate::record::request_hash;
-use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
+use crate::store::staff::{SHARED_CASE, StaffKind, StaffQuery, StaffRecord, StaffRequest, unnamed_case_id};
 use crate::store::{StoreError, WalletFilter};
 use crate::telemetry;
 
 const SECOND: i64 = 1_000_000;
 
 impl RequestContext {
-    /// Builds a staff request. `case_id` is empty for revocations, pauses and stops, and for requests that use a
-    /// player's default (shared) case.
+    /// Builds a staff request. `case_id` is empty for revocations, pauses and stops, and for requests that name
+    /// no case.
     #[doc(hidden)]
     pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
         let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
         // Leave an empty `case_id` out of the hash, as in release 0.2.0, so that a retry works on a dealer of either
         // version.
-        if !case_id.is_empty() {
+        if !stored_case_id(case_id).is_empty() {
             fields.push(case_id.as_bytes());
         }
         StaffRequest {
@@ -50,11 +51,18 @@ impl Dealer {
         allow_no_wallet: bool,
     ) -> Result<(StaffRecord, Vec<StaffRecord>), DealerError> {
         let state = &*self.state;
-        if !request.case_id.is_empty() && !state.allows_cases().await? {
+        if !stored_case_id(&request.case_id).is_empty() && !state.allows_cases().await? {
             return Err(DealerError::UpgradeNotFinished("case_id"));
         }
-        check_player_and_case_exist(state, player, request, allow_no_wallet).await?;
-        let record = add_staff_record_once(state, request, state.staff_store()?.add_staff_record(request)).await?;
+        let cases = state.staff_store()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
+        check_player_and_case_exist(state, player, request, &cases, allow_no_wallet).await?;
+
+        let record = match select_case(state, request, cases).await {
+            Ok(stored) => add_staff_record_once(state, &stored, state.staff_store()?.add_staff_record(&stored)).await?,
+            // A retry must succeed, whichever cases have been opened since.
+            Err(refusal) => find_original_record(state, request).await?.ok_or(refusal)?,
+        };
+
         self.finish_suspensions(Some(player)).await.map_err(DealerError::after_commit)?;
         let open = state.read_open_cases(player.as_str()).await.map_err(DealerError::from);
         Ok((record, open.map_err(DealerError::after_commit)?))
@@ -76,6 +84,27 @@ impl Dealer {
     }
 }
 
+/// Returns a suspension or a reinstatement with the `case_id` to store. `cases` has the newest record of each case.
+async fn select_case(
+    state: &State,
+    request: &StaffRequest,
+    mut cases: Vec<StaffRecord>,
+) -> Result<StaffRequest, DealerError> {
+    cases.retain(|case| case.request.kind.is_suspension());
+    if request.kind == StaffKind::Reinstate || !request.case_id.is_empty() {
+        return select_existing_case(request, &cases);
+    }
+
+    if state.allows_cases().await? {
+        Ok(with_case(request, &unnamed_case_id(&request.id)))
+    } else if cases.is_empty() {
+        // An unfinished upgrade must not prevent a suspension that replaces nothing.
+        Ok(with_case(request, SHARED_CASE))
+    } else {
+        Err(DealerError::UpgradeNotFinished("a second suspension of a player"))
+    }
+}
+
 /// Checks that the player exists, unless `allow_no_wallet` is set, and that a reinstatement refers to an existing case.
 /// Otherwise a request with a mistyped ID would appear to succeed. Wallets and cases are never deleted, so a retry also
 /// passes.
@@ -83,9 +112,9 @@ async fn check_player_and_case_exist(
     state: &State,
     player: &PlayerId,
     request: &StaffRequest,
+    cases: &[StaffRecord],
     allow_no_wallet: bool,
 ) -> Result<(), DealerError> {
-    let cases = state.staff_store()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
     if !allow_no_wallet
         && cases.is_empty()
         && let Some(wallets) = state.store.parts().wallet_lists
@@ -94,10 +123,11 @@ async fn check_player_and_case_exist(
         return Err(DealerError::PlayerUnknown(player.clone()));
     }
 
-    let exists = request.case_id.is_empty() || cases.iter().any(|case| case.request.case_id == request.case_id);
+    let id = stored_case_id(&request.case_id);
+    let exists = id.is_empty() || cases.iter().any(|case| case.request.case_id == id);
     if request.kind == StaffKind::Reinstate && !exists {
         let expected = "the ID of a case in which this player was suspended (see their staff records)";
-        return Err(DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected.to_owned())] }));
+        return Err(invalid_case(expected.to_owned()));
     }
     Ok(())
 }
@@ -121,16 +151,22 @@ pub(super) async fn add_staff_record_once(
         added => return Ok(added?),
     }
 
-    // Read an arbitrary wallet to get the store's epoch.
-    let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
     // The record existed a moment ago, so only a failover can have removed it. Return `Busy`, so that the caller
     // retries and the failover is detected.
-    let original =
-        state.staff_store()?.staff_records(StaffQuery::Request(request), 1).await?.pop().ok_or(DealerError::Busy)?;
+    find_original_record(state, request).await?.ok_or(DealerError::Busy)
+}
+
+/// Returns the record that has this request's ID. Fails with `RequestIdReused` if it belongs to another request.
+async fn find_original_record(state: &State, request: &StaffRequest) -> Result<Option<StaffRecord>, DealerError> {
+    // Read an arbitrary wallet to get the store's epoch.
+    let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
+    let Some(original) = state.staff_store()?.staff_records(StaffQuery::Request(request), 1).await?.pop() else {
+        return Ok(None);
+    };
     if original.request.hash != request.hash {
         return Err(DealerError::RequestIdReused);
     }
 
     retry::confirm_durable(state, epoch).await?;
-    Ok(original)
+    Ok(Some(original))
 }

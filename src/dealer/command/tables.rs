@@ -10,7 +10,7 @@ use super::request::{SettingsUpdate, TableRequest, settings_bytes};
 use super::retry::{self, RequestIdScope};
 use super::rights::Rights;
 use crate::dealer::Dealer;
-use crate::dealer::error::DealerError;
+use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::CachedTable;
 use crate::dealer::view::commands::{AccessCheck, check_command_access};
@@ -22,7 +22,7 @@ use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
 impl Dealer {
-    /// Creates a table with an ID that the caller has chosen.
+    /// Creates a table with an ID that the caller has chosen, and with exactly these settings.
     ///
     /// # Errors
     /// [`DealerError::TableExists`] if a different request already created a table with this ID.
@@ -32,24 +32,58 @@ impl Dealer {
         settings: TableSettings,
         context: &RequestContext,
     ) -> Result<TableResponse, DealerError> {
-        self.create_table_with_hash_input(id, &settings, &settings, context).await
+        self.create_table_with_hash_input(id, &settings, &settings, Ok(()), context).await
     }
 
     /// Like `create_table`, but the request hash is computed from `hashed` instead of `settings`, so that it can match
-    /// the hash of earlier versions.
+    /// the hash of earlier versions. An error in `checked` is returned unless the request is a retry, because an
+    /// earlier version may have accepted it.
     pub(crate) async fn create_table_with_hash_input(
         &self,
         id: TableId,
         settings: &TableSettings,
         hashed: &TableSettings,
+        checked: Result<(), InvalidFields>,
         context: &RequestContext,
     ) -> Result<TableResponse, DealerError> {
         let _permit = self.state.permits.try_acquire_command()?;
         let [settings, hashed] = [settings, hashed].map(|given| given.with_clock_stops(Stops::default()));
         let hash = request_hash("CreateTable", &[&settings_bytes(&hashed)]);
-        let created = Box::pin(self.commit_new_table(id, settings, hash, context)).await?;
+        let created = Box::pin(self.commit_new_table_once(id, settings, checked, hash, context)).await?;
         let joined = Box::pin(self.attach_to_tournament_clock(created)).await.map_err(DealerError::after_commit)?;
         show::table_view(&self.state, &joined, &Viewer::Public).await.map_err(DealerError::after_commit)
+    }
+
+    async fn commit_new_table_once(
+        &self,
+        id: TableId,
+        settings: TableSettings,
+        checked: Result<(), InvalidFields>,
+        hash: RequestHash,
+        context: &RequestContext,
+    ) -> Result<Arc<CachedTable>, DealerError> {
+        telemetry::describe_call(|call| call.table = Some(id.0));
+        let slot = self.state.cache.slot(id);
+        let _guard = lock_with_timeout(&slot.writer).await?;
+
+        let outcome = match checked {
+            Ok(()) => self.commit_new_table(id, settings, hash, context).await,
+            Err(fields) => Err(DealerError::Invalid(fields)),
+        };
+        let refusal = match outcome {
+            Err(DealerError::Store(StoreError::Conflict | StoreError::DuplicateRequest)) => {
+                DealerError::TableExists(id)
+            }
+            Err(refusal @ (DealerError::Invalid(_) | DealerError::UpgradeNotFinished(_))) => refusal,
+            outcome => return outcome,
+        };
+
+        // Succeed only if this is a retry of the request that created the table.
+        let original = retry::find_original_request(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
+        let original = original.ok_or(refusal)?;
+        let current = self.state.snapshot_from_slot(id, &slot).await.map_err(DealerError::after_commit)?;
+        original.confirm_durable(&self.state, current.epoch).await?;
+        Ok(current)
     }
 
     async fn commit_new_table(
@@ -59,10 +93,6 @@ impl Dealer {
         hash: RequestHash,
         context: &RequestContext,
     ) -> Result<Arc<CachedTable>, DealerError> {
-        telemetry::describe_call(|call| call.table = Some(id.0));
-        let slot = self.state.cache.slot(id);
-        let _guard = lock_with_timeout(&slot.writer).await?;
-
         let now = self.state.now();
         let mut new_table = CachedTable::new(id, Table::new(settings, now));
         let state = new_table.table.state().clone();
@@ -72,22 +102,12 @@ impl Dealer {
         let change = build_table_change(&new_table, &new_table, chained, context, None);
         (new_table.tip, new_table.public_tip) = (change.record.tip(), change.record.tip());
 
-        match self.state.store.commit(new_table.epoch, Commit::Table(Box::new(change))).await {
-            Ok(()) => Ok(Arc::new(new_table)),
-            // The table already exists. Succeed only if this is a retry of the request that created it.
-            Err(StoreError::Conflict | StoreError::DuplicateRequest) => {
-                let original =
-                    retry::find_original_request(&self.state, RequestIdScope::NewTable(id), context, hash).await?;
-                let original = original.ok_or(DealerError::TableExists(id))?;
-                let current = self.state.snapshot_from_slot(id, &slot).await.map_err(DealerError::after_commit)?;
-                original.confirm_durable(&self.state, current.epoch).await?;
-                Ok(current)
-            }
-            Err(error) => Err(error.into()),
-        }
+        self.state.store.commit(new_table.epoch, Commit::Table(Box::new(change))).await?;
+        Ok(Arc::new(new_table))
     }
 
-    /// Executes a table command, such as taking or leaving a seat.
+    /// Executes a table command, such as taking or leaving a seat. The engine alone decides on it, so unlike
+    /// `CloseTable`, [`TableCommand::Close`] leaves seated players at the closed table.
     ///
     /// # Errors
     /// Fails if the table does not exist, the rules reject the command, or the wallet has too few chips.
@@ -113,6 +133,16 @@ impl Dealer {
         Ok(self.change_table_with_rights(Rights::Full, table, &TableRequest::Update(update), context).await?.table)
     }
 
+    /// Closes a table, unless that would leave players and their chips at it.
+    pub(crate) async fn close_empty_table(
+        &self,
+        table: TableId,
+        context: &RequestContext,
+    ) -> Result<TableChanged, DealerError> {
+        let checks = Checks { rights: Rights::Full, precondition: check_nobody_is_seated };
+        self.change_table_with_checks(checks, table, &TableRequest::Table(TableCommand::Close), context).await
+    }
+
     /// Changes a table's seats or settings, for a caller with the given rights.
     pub(crate) async fn change_table_with_rights(
         &self,
@@ -121,10 +151,20 @@ impl Dealer {
         request: &TableRequest,
         context: &RequestContext,
     ) -> Result<TableChanged, DealerError> {
+        self.change_table_with_checks(Checks::for_rights(rights), table, request, context).await
+    }
+
+    async fn change_table_with_checks(
+        &self,
+        checks: Checks,
+        table: TableId,
+        request: &TableRequest,
+        context: &RequestContext,
+    ) -> Result<TableChanged, DealerError> {
         let caller = context.player().unwrap_or(Viewer::Public);
         check_command_access(&self.state, table, None, &caller, AccessCheck::GuestList).await?;
 
-        let result = execute_with_checks(Checks::for_rights(rights), self, table, context, request).await;
+        let result = execute_with_checks(checks, self, table, context, request).await;
         // The check above may have used a stale cache, which a retry or a rejection has now refreshed.
         let needs_recheck = match &result {
             Ok(done) => !done.is_new,
@@ -167,4 +207,8 @@ impl Dealer {
         let table = show::table_view(&self.state, &done.table, &viewer).await.map_err(DealerError::after_commit)?;
         Ok(TableChanged { table, event: done.event })
     }
+}
+
+fn check_nobody_is_seated(cached: &CachedTable) -> Result<(), DealerError> {
+    if cached.table.occupants().next().is_some() { Err(DealerError::PlayersSeated) } else { Ok(()) }
 }

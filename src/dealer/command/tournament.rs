@@ -46,6 +46,20 @@ impl Dealer {
         Ok((show::table_view(state, &cached, &Viewer::Public).await.map_err(DealerError::after_commit)?, record))
     }
 
+    /// Returns the settings of a new table, with `stops_in_outage` unless its tournament's open tables all lack that.
+    pub(crate) async fn apply_outage_default(&self, settings: TableSettings) -> Result<TableSettings, DealerError> {
+        let state = &*self.state;
+        let Some(key) = settings.tournament_key() else { return Ok(settings) };
+        if settings.stops_in_outage() || state.store.parts().clocks.is_none() {
+            return Ok(settings);
+        }
+
+        let _permit = state.permits.acquire_read().await?;
+        let is_turned_off = find_tournament_tables(state, &key, 1, &TableSettings::stops_in_outage).await?.is_empty()
+            && !find_tournament_tables(state, &key, 1, &|table| !table.stops_in_outage()).await?.is_empty();
+        Ok(if is_turned_off { settings } else { settings.with_stops_in_outage() })
+    }
+
     /// Accounts for any outage, and copies the tournament's clock to each table that has an older version.
     pub(in crate::dealer) async fn copy_clock_to_tables(&self, key: &TournamentKey) -> Result<(), DealerError> {
         let version = update_clock(&self.state, key, &|clock, _| clock).await?.stops.version;

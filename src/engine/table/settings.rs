@@ -90,6 +90,12 @@ impl TableSettings {
         self.tournament.as_deref().is_some_and(Tournament::stops_in_outage)
     }
 
+    /// Returns a copy of the settings in which a tournament's clock stops during an outage.
+    pub(crate) fn with_stops_in_outage(&self) -> TableSettings {
+        let copy = |tournament: &Tournament| Arc::new(tournament.clone().with_clock(true, tournament.stops()));
+        TableSettings { tournament: self.tournament.as_deref().map(copy), ..self.clone() }
+    }
+
     /// Returns a copy of the settings in which `stops` is the summary of the tournament's pauses and outages.
     pub(crate) fn with_clock_stops(&self, stops: Stops) -> TableSettings {
         let copy =

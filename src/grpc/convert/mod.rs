@@ -14,6 +14,7 @@ mod fields;
 mod hand;
 mod history;
 mod ids;
+mod new_settings;
 mod openings;
 mod page_tokens;
 mod pages;
@@ -51,6 +52,7 @@ pub(super) use ids::{
     parse_expected_seq, parse_hand_id, parse_hand_number, parse_player_id, parse_pledge, parse_real_player_id,
     parse_reason, parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_traceparent, parse_viewer,
 };
+pub(super) use new_settings::check_new_table;
 pub(super) use openings::{
     deck_openings_response, decode_opening_token, decode_record_token, hand_records_response, parse_opening_filter,
 };

@@ -9,7 +9,7 @@ use super::tables::timestamp;
 use crate::engine::{Chips, PlayerId};
 use crate::identity::NAME_MAX;
 use crate::pb::{self, StaffRecordKind as Kind};
-use crate::store::staff::{StaffKind, StaffRecord};
+use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord};
 
 /// Validates the reason for a staff action. A reason is required unless the action ends a suspension, revocation,
 /// pause or stop.
@@ -21,9 +21,9 @@ pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadReques
     }
 }
 
-/// Validates a case ID. It may be empty, because all requests without a `case_id` share one case.
+/// Validates a case ID. If it is empty, the dealer selects the case.
 pub fn parse_case_id(id: &str) -> Result<&str, BadRequest> {
-    let fits = id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
+    let fits = id == SHARED_CASE || id.len() <= 64 && id.bytes().all(|byte| byte.is_ascii_graphic());
     if fits { Ok(id) } else { Err(invalid_field("case_id", "up to 64 printable ASCII characters without spaces")) }
 }
 

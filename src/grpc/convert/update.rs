@@ -7,6 +7,7 @@ use prost::Message;
 use prost_reflect::MessageDescriptor;
 
 use super::fields::{BadRequest, invalid_field};
+use super::new_settings::check_update;
 use super::settings::parse_settings;
 use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::stakes_not_allowed_error;
@@ -69,6 +70,12 @@ fn apply_update(
         if !paths.iter().any(|path| path == "rules.heads_up_cap") {
             preserve_heads_up_cap(after.rules.as_mut(), &current.hand.rules);
         }
+        // The field has no presence, so only its own path shows that the caller means to turn it off.
+        if let Some(tournament) = &mut after.tournament
+            && !paths.iter().any(|path| path == "tournament.stops_in_outage")
+        {
+            tournament.stops_in_outage |= current.stops_in_outage();
+        }
     }
 
     let updated = parse_settings(Some(&after))?;
@@ -76,6 +83,8 @@ fn apply_update(
         let expected = "the current start time, which is fixed once a pause or an outage has stopped the clock";
         return Err(invalid_field("settings.tournament.start_time", expected));
     }
+
+    check_update(current, &updated, paths)?;
     Ok(updated)
 }
 

@@ -9,7 +9,7 @@ use super::wallet::read_wallet_after_commit;
 use crate::dealer::{
     Dealer, DealerError, RequestContext, Rights, TableChanged, TableRequest, TableResponse, run_to_completion,
 };
-use crate::engine::{PlayerId, Rejection, TableCommand, TableEvent, Viewer};
+use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access::{self, Requester};
 use crate::grpc::convert::{self, BadRequest, ValidateAll};
 use crate::grpc::status::rejection;
@@ -82,11 +82,12 @@ impl TableService for TableApi {
 
         let dealer = Arc::clone(&self.0);
         let hashed = convert::settings_for_request_hash(&request, &settings);
-        let table =
-            run_to_completion(
-                async move { dealer.create_table_with_hash_input(table, &settings, &hashed, &context).await },
-            )
-            .await?;
+        let checked = convert::check_new_table(&settings);
+        let settings = Box::pin(dealer.apply_outage_default(settings)).await?;
+        let table = run_to_completion(async move {
+            dealer.create_table_with_hash_input(table, &settings, &hashed, checked, &context).await
+        })
+        .await?;
         Ok(Response::new(pb::CreateTableResponse { table: Some(self.table_to_proto(&table)) }))
     }
 
@@ -155,20 +156,14 @@ impl TableService for TableApi {
         let (context, table) =
             (requester.build_request_context(&request.request_id), convert::parse_table_id(&request.table_id)).all()?;
 
-        let command = if request.after_hand { TableCommand::CloseAfterHand } else { TableCommand::Close };
-        let closed = self.run_command(table, command, context).await;
+        let closed = if request.after_hand {
+            self.run_command(table, TableCommand::CloseAfterHand, context).await
+        } else {
+            let dealer = Arc::clone(&self.0);
+            run_to_completion(async move { dealer.close_empty_table(table, &context).await }).await
+        };
 
-        if let Err(DealerError::Rejected { why: Rejection::HandOpen { hand: number }, hand, .. }) = closed
-            && self
-                .0
-                .table(table, &Viewer::Public)
-                .await
-                .is_ok_and(|current| current.state.settings.deal_after_ms.is_some() && !current.state.closing)
-        {
-            return Err(rejection::cannot_close_mid_hand(number, hand));
-        }
-
-        let closed = closed?;
+        let closed = closed.map_err(rejection::convert_close_error)?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(self.table_to_proto(&closed.table)) }))
     }
 

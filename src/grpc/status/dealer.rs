@@ -67,6 +67,7 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         DealerError::PlayStopped { is_tournament: true } => {
             StatusParts::failed_precondition(ErrorReason::TournamentPaused).with_cause("PLAY_STOPPED")
         }
+        DealerError::PlayersSeated => StatusParts::failed_precondition(ErrorReason::PlayersSeated),
         DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
         DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),

@@ -88,12 +88,14 @@ pub(in crate::grpc) fn convert_add_chips_error(error: DealerError, amount: Chips
     ))
 }
 
-/// Returns the status for a `CloseTable` call that arrives during a hand, at a table that has `deal_after` set. The
-/// usual advice to wait for the hand to end would not help, because the next hand is dealt automatically.
-pub(in crate::grpc) fn cannot_close_mid_hand(number: u64, hand: Option<HandId>) -> Status {
-    rejection_parts(&Rejection::HandOpen { hand: number }, hand).into_status(format!(
-        "hand {number} is still open, and this table deals automatically: set after_hand, or clear deal_after with \
-         UpdateTable and close the table when the hand has ended"
+/// Converts an error of `CloseTable` into a status. The usual advice to wait for an open hand would not help, because
+/// its players are then still seated.
+pub(in crate::grpc) fn convert_close_error(error: DealerError) -> Status {
+    let DealerError::Rejected { why: why @ Rejection::HandOpen { hand: number }, hand, .. } = error else {
+        return error.into();
+    };
+    rejection_parts(&why, hand).into_status(format!(
+        "hand {number} is still open: set after_hand, which waits for it, cashes the players out and closes the table"
     ))
 }
 

@@ -8,7 +8,7 @@ use crate::audit::context::{Findings, Inputs};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::PlayerId;
 use crate::record::{PLATFORM, WalletRecord, seizure_staff_hash};
-use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
+use crate::store::staff::{StaffKind, StaffRecord, StaffRequest, is_unnamed_case};
 use crate::store::{RequestKey, StoreError};
 
 /// The withdrawals of the seizures that an audit has replayed.
@@ -99,9 +99,13 @@ fn remove_match(withdrawals: &mut Withdrawals, request: &StaffRequest) -> bool {
 
 fn is_match(withdrawal: &WalletRecord, request: &StaffRequest) -> bool {
     let WalletRecord { origin, transfer, .. } = withdrawal;
+    let is_hashed_with = |case_id: &str| request.hash == seizure_staff_hash(transfer, case_id, &request.reason);
+    // The hash has the case as the caller sent it, and a seizure without an ID is stored in an unnamed case.
+    let is_hash_right = is_hashed_with(&request.case_id) || is_unnamed_case(&request.case_id) && is_hashed_with("");
+
     origin.request_id == request.id
         && origin.caller == request.caller
         && transfer.player.as_str() == request.subject
         && withdrawal.is_seizure()
-        && request.hash == seizure_staff_hash(transfer, &request.case_id, &request.reason)
+        && is_hash_right
 }

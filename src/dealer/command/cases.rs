@@ -1,0 +1,47 @@
+//! Selects the case of a suspension, a reinstatement or a seizure.
+
+use crate::dealer::error::{DealerError, InvalidFields};
+use crate::store::staff::{SHARED_CASE, StaffRecord, StaffRequest, is_unnamed_case};
+
+/// The start of the text that describes `case_id` when a request without one could mean several cases.
+pub(crate) const SEVERAL_CASES: &str = "the ID of one case, because several unnamed ones are open";
+
+/// The number of IDs that an error lists. A long error would not fit into the response headers.
+const MAX_LISTED: usize = 10;
+
+/// Returns a reinstatement or a seizure with the `case_id` to store. Without an ID, that is the only unnamed case in
+/// `open`, or else the shared case. It is never a named case.
+pub(super) fn select_existing_case(request: &StaffRequest, open: &[StaffRecord]) -> Result<StaffRequest, DealerError> {
+    if !request.case_id.is_empty() {
+        return Ok(with_case(request, &request.case_id));
+    }
+
+    let unnamed: Vec<_> = open.iter().map(|case| &*case.request.case_id).filter(|id| is_unnamed_case(id)).collect();
+    match unnamed[..] {
+        [] => Ok(with_case(request, SHARED_CASE)),
+        [only] => Ok(with_case(request, only)),
+        _ => {
+            let ids: Vec<_> = unnamed.into_iter().take(MAX_LISTED).map(quote_case).collect();
+            Err(invalid_case(format!("{SEVERAL_CASES}: {}", ids.join(", "))))
+        }
+    }
+}
+
+/// Returns `request` as it is stored in the case `id`. Its hash stays that of the request as it was sent, so that a
+/// retry matches on a dealer of any version.
+pub(super) fn with_case(request: &StaffRequest, id: &str) -> StaffRequest {
+    StaffRequest { case_id: stored_case_id(id).to_owned(), ..request.clone() }
+}
+
+pub(super) fn stored_case_id(id: &str) -> &str {
+    if id == SHARED_CASE { "" } else { id }
+}
+
+/// Quotes the ID by which a request names a stored case.
+pub(super) fn quote_case(id: &str) -> String {
+    format!("{:?}", if id.is_empty() { SHARED_CASE } else { id })
+}
+
+pub(super) fn invalid_case(expected: String) -> DealerError {
+    DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected)] })
+}
