@@ -1,6 +1,8 @@
 """Reads and compares the rows of Postgres and SQLite databases."""
 
 import csv
+import os
+import re
 import shlex
 import sqlite3
 import subprocess
@@ -9,8 +11,10 @@ from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from urllib.parse import parse_qs, unquote
 from uuid import UUID
 
+from .connections import is_loopback
 from .errors import CommandError
 
 Object = dict[str, Any]
@@ -39,12 +43,28 @@ def sqlite_rows(path: Path, query: str) -> Iterator[Object]:
 
 
 def postgres_rows(psql: list[str], query: str) -> Iterator[Object]:
-    script = f"SET client_encoding = UTF8; SET bytea_output = hex; COPY ({query}) TO STDOUT CSV HEADER"
+    # With row_security off, hidden rows make the query fail instead of shortening the list.
+    settings = "SET row_security = off; SET client_encoding = UTF8; SET bytea_output = hex"
+    script = f"{settings}; COPY ({query}) TO STDOUT CSV HEADER"
     command = [*psql, "--no-psqlrc", "--quiet", "--command", script]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, encoding="utf-8") as process:
         yield from csv.DictReader(process.stdout or [])
     if process.returncode != 0:
         raise CommandError("psql could not read a database, so nothing was listed")
+
+
+def is_local(host: str) -> bool:
+    return not host or host.startswith(("/", "@")) or is_loopback(host)
+
+
+def default_sslmode(url: str) -> list[str]:
+    """Makes psql verify a server on another machine, as the dealer does. An sslmode in the URL overrides this."""
+    location, _, query = url.partition("://")[2].partition("?")
+    servers = location.partition("/")[0].rpartition("@")[2].split(",")
+    in_url = ",".join(unquote(re.sub(r":\d*$", "", server).strip("[]")) for server in servers)
+    given = {name: values[-1] for name, values in parse_qs(query).items()}
+    hosts = given.get("hostaddr") or os.getenv("PGHOSTADDR") or given.get("host") or in_url or os.getenv("PGHOST", "")
+    return [] if os.getenv("PGSSLMODE") or all(map(is_local, hosts.split(","))) else ["PGSSLMODE=verify-full"]
 
 
 @dataclass
@@ -56,7 +76,8 @@ class Database:
     @property
     def psql(self) -> list[str] | None:
         if self.name.startswith(("postgres://", "postgresql://")):
-            return ["psql", "--dbname", self.name]
+            verify = default_sslmode(self.name)
+            return [*(["env", *verify] if verify else []), "psql", "--dbname", self.name]
         return shlex.split(self.name) if "psql" in self.name.split() else None
 
     def literal(self, table_id: UUID) -> str:
