@@ -5,12 +5,12 @@ use std::ops::RangeInclusive;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::{Algorithm, decode_header};
+use jsonwebtoken::Algorithm;
 use ring::signature::RsaPublicKeyComponents;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::signatures::PublicKey;
+use super::signatures::{Header, PublicKey};
 
 /// The accepted sizes of RSA keys, in bytes.
 const RSA_BYTES: RangeInclusive<usize> = 256..=1024;
@@ -131,7 +131,7 @@ impl TokenKeys {
 
     /// Whether the token specifies a key ID that is not in the set.
     pub(crate) fn is_missing_key_for(&self, token: &str) -> bool {
-        let Some(wanted) = decode_header(token).ok().and_then(|header| header.kid) else { return false };
+        let Some(wanted) = Header::read(token).and_then(|header| header.kid) else { return false };
         let ids = self.usable.iter().map(|key| &key.id).chain(self.skipped.iter().map(|key| &key.id));
         ids.flatten().all(|id| *id != wanted)
     }
@@ -145,16 +145,17 @@ impl TokenKeys {
 
 /// Parses a JWK.
 fn read_key(jwk: &Value) -> Result<PublicKey, SkipReason> {
-    let allows = |member: &str, value: &str| jwk[member].is_null() || jwk[member] == value;
-    let operations = jwk["key_ops"].as_array();
+    // Some providers write a member that is not set as an empty string or list.
+    let allows = |member: &str, value: &str| jwk[member].is_null() || jwk[member] == "" || jwk[member] == value;
+    let operations = jwk["key_ops"].as_array().filter(|names| !names.is_empty());
     let is_for_signatures = operations.is_none_or(|names| names.iter().any(|name| name == "verify" || name == "sign"));
     if !allows("use", "sig") || !is_for_signatures {
         return Err(SkipReason::OtherUse);
     }
 
     match (jwk["kty"].as_str(), jwk["crv"].as_str()) {
-        (Some("OKP"), Some("Ed25519")) if allows("alg", "EdDSA") => {
-            Ok(PublicKey::Ed25519(decode_coordinate(&jwk["x"])?))
+        (Some("OKP"), Some("Ed25519")) if allows("alg", "EdDSA") || allows("alg", "Ed25519") => {
+            Ok(PublicKey::Ed25519(decode_bytes(&jwk["x"])?.try_into().map_err(|_| SkipReason::Broken)?))
         }
         (Some("EC"), Some("P-256")) if allows("alg", "ES256") => {
             // An uncompressed point begins with the byte 4.
@@ -176,13 +177,19 @@ fn read_key(jwk: &Value) -> Result<PublicKey, SkipReason> {
     }
 }
 
+/// Decodes base64url. Some providers use padding, or the standard alphabet.
 fn decode_bytes(member: &Value) -> Result<Vec<u8>, SkipReason> {
-    let text = member.as_str().ok_or(SkipReason::Broken)?;
+    let text = member.as_str().ok_or(SkipReason::Broken)?.replace('+', "-").replace('/', "_");
     URL_SAFE_NO_PAD.decode(text.trim_end_matches('=')).map_err(|_| SkipReason::Broken)
 }
 
+/// Decodes a coordinate of P-256 to its full 32 bytes. Some providers drop its leading zeros, or add one as a sign.
 fn decode_coordinate(member: &Value) -> Result<[u8; 32], SkipReason> {
-    decode_bytes(member)?.try_into().map_err(|_| SkipReason::Broken)
+    let digits = decode_integer(member)?;
+    let mut coordinate = [0; 32];
+    let zeros = coordinate.len().checked_sub(digits.len()).filter(|_| !digits.is_empty());
+    coordinate[zeros.ok_or(SkipReason::Broken)?..].copy_from_slice(&digits);
+    Ok(coordinate)
 }
 
 /// Decodes an integer and strips the leading zeros that some providers add. They must not count towards the key size,

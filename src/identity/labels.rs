@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::decode_header;
 use serde_json::Value;
 
+use super::signatures::Header;
 use super::{NAME_MAX, TokenError, TokenRejection};
 
 /// Anybody can choose a key ID, so only its start is logged.
@@ -19,7 +19,7 @@ pub(crate) struct TokenLabels {
 
 impl TokenLabels {
     pub fn read(token: &str, error: &TokenError) -> TokenLabels {
-        let key_id = decode_header(token).ok().and_then(|header| header.kid);
+        let key_id = Header::read(token).and_then(|header| header.kid);
         // All other errors are about claims, which are read only after the signature has been verified.
         let is_signed =
             !matches!(error, TokenError::Unverified(TokenRejection::Unreadable | TokenRejection::WrongSignature));

@@ -4,12 +4,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use jsonwebtoken::dangerous::insecure_decode_claims;
-use jsonwebtoken::decode_header;
 use jsonwebtoken::errors::ErrorKind;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::signatures::SignedToken;
+use super::signatures::{Header, SignedToken};
 use super::{Caller, ClaimRules, InvalidCaller, Role, TokenKeys, VerifiedCaller};
 use crate::engine::Micros;
 
@@ -52,6 +51,14 @@ pub enum TokenRejection {
     /// A required claim is missing or has an invalid value.
     #[error("the token needs the claims `sub`, `exp`, `aud` and `roles`, such as \"roles\": [\"platform\"]")]
     Incomplete,
+    /// A claim has the wrong JSON type.
+    #[error("the token's claim `{claim}` must be {expected}")]
+    WrongType {
+        /// The name of the claim.
+        claim: &'static str,
+        /// A description of the right type.
+        expected: &'static str,
+    },
     /// The token's name and roles do not form a valid caller.
     #[error("the token does not identify a valid caller: {0}")]
     NotACaller(#[from] InvalidCaller),
@@ -124,8 +131,9 @@ impl TokenRules {
 
     /// Verifies the signature, the issuer and the audience (if the token has one), and returns the claims.
     fn verify_claims(&self, keys: &TokenKeys, token: &str) -> Result<Claims, TokenRejection> {
-        let header = decode_header(token).map_err(|_| TokenRejection::Unreadable)?;
-        let mut candidates = keys.candidate_keys(header.alg, header.kid.as_deref()).peekable();
+        let header = Header::read(token).ok_or(TokenRejection::Unreadable)?;
+        let algorithm = header.algorithm().ok_or(TokenRejection::Unreadable)?;
+        let mut candidates = keys.candidate_keys(algorithm, header.kid.as_deref()).peekable();
         candidates.peek().ok_or(TokenRejection::WrongSignature)?;
 
         let signed = SignedToken::read(token, &header).ok_or(TokenRejection::Unreadable)?;
@@ -135,7 +143,7 @@ impl TokenRules {
 
         // This function only skips the signature, which has just been verified.
         let claims: Claims = insecure_decode_claims(token).map_err(|error| match error.kind() {
-            ErrorKind::Json(_) => TokenRejection::Incomplete,
+            ErrorKind::Json(_) => find_wrong_type(token).unwrap_or(TokenRejection::Incomplete),
             _ => TokenRejection::Unreadable,
         })?;
         if !EXPIRY_RANGE.contains(&claims.exp) {
@@ -148,13 +156,26 @@ impl TokenRules {
             return Err(TokenRejection::WrongIssuer(issuer.clone()));
         }
         if claims.has_audience() {
-            let audiences = claims.names("aud").ok_or(TokenRejection::Incomplete)?;
+            let wrong_type = TokenRejection::WrongType { claim: "aud", expected: "a string or a list of strings" };
+            let audiences = claims.names("aud").ok_or(wrong_type)?;
             if !audiences.contains(&self.audience.as_str()) {
                 return Err(TokenRejection::WrongAudience(self.audience.clone()));
             }
         }
         Ok(claims)
     }
+}
+
+/// Returns the rejection for the first field of [`Claims`] that the token has with another type.
+fn find_wrong_type(token: &str) -> Option<TokenRejection> {
+    let claims: Value = insecure_decode_claims(token).ok()?;
+    let is_wrong = |claim: &str, is_right: fn(&Value) -> bool| !claims[claim].is_null() && !is_right(&claims[claim]);
+
+    if is_wrong("sub", Value::is_string) {
+        return Some(TokenRejection::WrongType { claim: "sub", expected: "a string, so put a number in quotes" });
+    }
+    let claim = ["exp", "nbf"].into_iter().find(|claim| is_wrong(claim, Value::is_number))?;
+    Some(TokenRejection::WrongType { claim, expected: "a number of seconds since 1970, without quotes" })
 }
 
 impl Claims {

@@ -68,7 +68,9 @@ impl NotAuthenticated {
                 TokenRejection::TooEarly => "TOKEN_NOT_VALID_YET",
                 TokenRejection::WrongAudience(_) => "WRONG_AUDIENCE",
                 TokenRejection::WrongIssuer(_) => "WRONG_ISSUER",
-                TokenRejection::Incomplete | TokenRejection::NotACaller(_) => "CLAIMS_INVALID",
+                TokenRejection::Incomplete | TokenRejection::WrongType { .. } | TokenRejection::NotACaller(_) => {
+                    "CLAIMS_INVALID"
+                }
             },
         }
     }

@@ -84,6 +84,7 @@ async fn invalid_tokens_are_rejected() {
         ("of another issuer", token_with("iss", "other"), "\"tests\""),
         ("without an issuer", token_with("iss", Value::Null), "\"tests\""),
         ("without a name", token_with("sub", Value::Null), "needs the claims"),
+        ("with a number as its name", token_with("sub", 17), "claim `sub` must be a string"),
         ("without roles", token_with("roles", json!([])), "none of the roles"),
         ("with an unknown role", token_with("roles", json!(["admin"])), "none of the roles"),
         ("of a player who is more", token_with("roles", json!(["player", "platform"])), "cannot have another role"),
@@ -198,6 +199,53 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
     assert_eq!(verify(&issue_token(&signing_key(1), &[Role::Auditor], "board", 60)), Ok("board".to_owned()));
 }
 
+/// Web Crypto and RFC 9864 call the algorithm `Ed25519`. A key and its tokens need not use the same name.
+#[test]
+fn ed25519_is_another_name_of_eddsa() {
+    let x = base64(ring_key().public_key());
+    let names = ["Ed25519", "EdDSA"];
+
+    for (in_key, in_token) in names.into_iter().flat_map(|name| names.map(|other| (name, other))) {
+        let key = json!({ "key_ops": ["verify"], "ext": true, "crv": "Ed25519", "x": x, "kty": "OKP", "alg": in_key });
+        let keys = TokenKeys::read(json!({ "keys": [key] }).to_string().as_bytes()).expect("keys");
+        let header = json!({ "alg": in_token, "kid": "login" });
+        let token = build_jwt(&header, &valid_claims(), |message| ring_key().sign(message).as_ref().to_vec());
+
+        let caller = token_rules().verify(&keys, &token, Micros(now_micros()));
+
+        assert_eq!(caller.map(|caller| caller.name), Ok("lobby".to_owned()), "{in_key} and {in_token}");
+    }
+}
+
+#[test]
+fn keys_are_read_in_the_forms_that_providers_publish() {
+    // One key in 256 has a coordinate that begins with a zero byte.
+    let random = SystemRandom::new();
+    let new_pair = || {
+        let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &random).expect("a key");
+        EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref(), &random).expect("a key")
+    };
+    let pair = std::iter::repeat_with(new_pair).find(|pair| pair.public_key().as_ref()[1] == 0).expect("a key");
+    let (x, y) = pair.public_key().as_ref()[1..].split_at(32);
+    let sign = |message: &[u8]| pair.sign(&random, message).expect("signed").as_ref().to_vec();
+    let es256 = build_jwt(&json!({ "alg": "ES256" }), &valid_claims(), sign);
+    let standard_base64 = MODULUS.replace('-', "+").replace('_', "/") + "==";
+
+    for (key, token) in [
+        (json!({ "kty": "EC", "crv": "P-256", "x": base64(&x[1..]), "y": base64(y) }), es256.as_str()),
+        (json!({ "kty": "EC", "crv": "P-256", "x": base64(x), "y": base64([&[0], y].concat()) }), &es256),
+        (json!({ "kty": "RSA", "n": standard_base64, "e": "AQAB" }), RS256_TOKEN),
+        (json!({ "kty": "RSA", "n": MODULUS, "e": "AQAB", "alg": "", "use": "", "key_ops": [] }), RS256_TOKEN),
+        (json!({ "kty": "RSA", "n": MODULUS, "e": "AQAB", "alg": null, "crv": null, "x5c": [] }), RS256_TOKEN),
+    ] {
+        let keys = TokenKeys::read(json!({ "keys": [key] }).to_string().as_bytes()).expect("keys");
+
+        let caller = TokenRules { issuer: None, ..token_rules() }.verify(&keys, token, Micros(now_micros()));
+
+        assert_eq!(caller.map(|caller| caller.name), Ok("lobby".to_owned()), "{key}");
+    }
+}
+
 /// A program that embeds the dealer has only one provider, and may need it for algorithms that the dealer rejects.
 #[test]
 fn tokens_need_no_process_wide_crypto_provider() {
@@ -212,7 +260,7 @@ fn tokens_need_no_process_wide_crypto_provider() {
 
 #[test]
 fn headers_and_claims_are_accepted_only_in_their_standard_forms() {
-    use TokenRejection::{Incomplete, Unreadable, WrongAudience, WrongIssuer};
+    use TokenRejection::{Incomplete, Unreadable, WrongAudience, WrongIssuer, WrongType};
 
     let keys = TokenKeys::read(json!({ "keys": [signing_key(1).public()] }).to_string().as_bytes()).expect("keys");
     let with_header = |mut header: Value| {
@@ -220,19 +268,22 @@ fn headers_and_claims_are_accepted_only_in_their_standard_forms() {
         build_jwt(&header, &valid_claims(), |message| ring_key().sign(message).as_ref().to_vec())
     };
     let (audience, issuer) = (WrongAudience("razz-dealer".into()), WrongIssuer("tests".into()));
+    let not_names = WrongType { claim: "aud", expected: "a string or a list of strings" };
+    let not_seconds = |claim| WrongType { claim, expected: "a number of seconds since 1970, without quotes" };
     let cases = [
         (token_with("aud", json!(["other", "razz-dealer"])), None),
         (token_with("aud", json!(["other"])), Some(audience.clone())),
         (token_with("aud", json!([])), Some(audience)),
-        (token_with("aud", json!(["razz-dealer", 1])), Some(Incomplete)),
-        (token_with("aud", 1), Some(Incomplete)),
+        (token_with("aud", json!(["razz-dealer", 1])), Some(not_names.clone())),
+        (token_with("aud", 1), Some(not_names)),
         (token_with("iss", json!(["other", "tests"])), None),
         (token_with("iss", json!(["other"])), Some(issuer.clone())),
         (token_with("iss", 1), Some(issuer)),
         (token_with("exp", 4_000_000_000.5), None),
         (token_with("exp", -1), Some(Incomplete)),
         (token_with("exp", 1e20), Some(Incomplete)),
-        (token_with("exp", "4000000000"), Some(Incomplete)),
+        (token_with("exp", "4000000000"), Some(not_seconds("exp"))),
+        (token_with("nbf", "0"), Some(not_seconds("nbf"))),
         (with_header(json!({ "b64": true, "crit": ["b64"] })), None),
         (with_header(json!({ "b64": false })), Some(Unreadable)),
         (with_header(json!({ "b64": "no" })), Some(Unreadable)),
