@@ -7,6 +7,7 @@ mod limits;
 mod proxy;
 mod webhooks;
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -18,12 +19,16 @@ use crate::os::PATH_LIST_SEPARATOR;
 pub use database_url::{DatabaseUrl, DatabaseUrlError, PostgresUrl, without_password};
 pub(crate) use file::load_file;
 pub use file::{ConfigFileError, FileOption, read_file};
+pub(crate) use identity::parse_audience;
 pub use identity::{IdentityConfig, TlsConfig, TokenConfig};
 pub use limits::LimitsConfig;
 #[doc(hidden)]
 pub use proxy::ProxyConfig;
 #[doc(hidden)]
 pub use webhooks::WebhooksConfig;
+
+/// The database that `serve` uses if none is given.
+pub(crate) const DEFAULT_DATABASE: &str = "sqlite:razz-dealer.db";
 
 /// Settings of `serve`.
 #[derive(Clone, Debug, clap::Args)]
@@ -34,7 +39,7 @@ pub struct ServeConfig {
           value_parser = parse_listen_address)]
     pub listen: SocketAddr,
 
-    /// Allow a --listen address that other machines can reach, without --token-keys. Anyone who can connect can then do
+    /// Accept calls from other machines or through a proxy, without --token-keys. Anyone who can connect can then do
     /// anything.
     #[arg(long, env = "RAZZ_TRUST_CALLERS", value_parser = parse_switch)]
     pub trust_callers: bool,
@@ -46,6 +51,11 @@ pub struct ServeConfig {
     /// The server's TLS certificate, and the CA for client certificates.
     #[command(flatten)]
     pub tls: TlsConfig,
+
+    /// Accept tokens without TLS on a --listen or --console address that other machines can reach. Anyone on that
+    /// network can then read tokens and cards, so use this only on a private network, such as behind a proxy with TLS.
+    #[arg(long, env = "RAZZ_PLAIN_HTTP", value_parser = parse_switch)]
+    pub plain_http: bool,
 
     /// The maximum number of connections. At the limit, a new connection replaces a connection of a caller that has
     /// more than its fair share. If there is no such caller, calls on the new connection are refused. Health checks are
@@ -83,7 +93,7 @@ pub struct ServeConfig {
     #[arg(
         long,
         env = "RAZZ_DATABASE",
-        default_value = "sqlite:razz-dealer.db",
+        default_value = DEFAULT_DATABASE,
         value_name = "URL",
         hide_env_values = true
     )]
@@ -151,7 +161,8 @@ pub struct ServeConfig {
 
     /// The log level, or a filter such as `info,razz_dealer=debug`. A bare level applies only to this service. Other
     /// crates log only warnings and errors, unless the filter lists them, as in `debug,h2=debug`.
-    #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER")]
+    #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER",
+          value_parser = parse_log_filter)]
     pub log: String,
 
     /// Write each log line as a JSON object.
@@ -254,6 +265,12 @@ pub(crate) fn parse_switch(text: &str) -> Result<bool, String> {
         "" | "0" | "false" | "no" | "off" => Ok(false),
         _ => Err("expected 1 or 0".to_owned()),
     }
+}
+
+/// Replaces an empty log filter with the default, because scripts often pass on unset variables.
+#[expect(clippy::unnecessary_wraps, reason = "`clap` needs a `Result`")]
+pub(crate) fn parse_log_filter(text: &str) -> Result<String, Infallible> {
+    Ok(if text.trim().is_empty() { "info" } else { text }.to_owned())
 }
 
 /// Parses an origin in the form that browsers send: scheme, host, and the port unless it is the scheme's default.

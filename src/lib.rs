@@ -35,6 +35,7 @@ pub use {
 pub mod config;
 mod https;
 mod input;
+mod loopback;
 mod os;
 mod postgres_url;
 mod sha256;

@@ -2,12 +2,13 @@
 //! `serve`, the report includes the results of its start-up checks, such as a missing certificate.
 
 use std::convert::Infallible;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 use clap::builder::ValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches};
 use tracing::Level;
 
 use super::args::file_kinds::InputFiles;
@@ -15,7 +16,7 @@ use super::exit::UNUSABLE;
 use super::output::format_error_chain;
 use super::serve::checks;
 use super::{Cli, Command, help};
-use crate::config::{FileOption, has_secret_key, load_file, read_file};
+use crate::config::{FileOption, ServeConfig, has_secret_key, load_file, read_file};
 use crate::os;
 use crate::telemetry::write_to_stderr;
 
@@ -28,8 +29,9 @@ pub fn parse() -> Cli {
     // Parse once while ignoring errors, to find the configuration file that supplies the defaults.
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
     let inputs = preview.as_ref().map(InputFiles::from_matches).unwrap_or_default();
-    let (command, config_errors) = apply_config_file_if_used(command, preview.as_ref())
+    let (command, mut config_errors) = apply_config_file_if_used(command, preview.as_ref())
         .unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
+    config_errors.extend(preview.iter().flat_map(|preview| find_empty_overrides(&command, preview)));
 
     let parsed = command.clone().try_get_matches_from(&arguments);
     if config_errors.is_empty()
@@ -277,6 +279,42 @@ fn apply_config_file(
     }
 
     Ok((set_defaults(command, &file_defaults), errors))
+}
+
+/// Returns an error for each empty value of `serve` that would override a real one. Scripts often pass on unset
+/// variables, and this would turn off the check of the issuer, the log key or a webhook. Ignoring the empty value is
+/// no safer, because it may be meant to turn a webhook off.
+fn find_empty_overrides(command: &clap::Command, preview: &ArgMatches) -> Vec<clap::Error> {
+    let matches = preview.subcommand_matches("serve");
+    let matches = matches.or_else(|| preview.subcommand_matches("config")?.subcommand_matches("print"));
+    let Some((matches, serve)) = matches.zip(command.find_subcommand("serve")) else { return Vec::new() };
+    let built_in = ServeConfig::augment_args(clap::Command::new("serve"));
+    let is_empty = |value: &OsStr| value.to_string_lossy().trim().is_empty();
+
+    let errors = built_in.get_arguments().filter_map(|arg| {
+        let id = arg.get_id().as_str();
+        let mut given = matches.get_raw(id)?.peekable();
+        if given.peek().is_none() || !given.all(is_empty) {
+            return None;
+        }
+
+        // The configuration file's values have replaced the built-in defaults.
+        let saved = serve.get_arguments().find(|other| other.get_id() == id)?.get_default_values();
+        let is_off = |value: &OsStr| is_empty(value) || (!arg.get_action().takes_values() && value == "false");
+        let is_in_file = saved != arg.get_default_values() && !saved.iter().all(|value| is_off(value));
+        let (name, variable) = (arg.get_long()?, arg.get_env()?.to_str()?);
+        let is_in_variable = std::env::var_os(variable).is_some_and(|value| !is_empty(&value));
+
+        let (empty, other) = match matches.value_source(id)? {
+            ValueSource::CommandLine if is_in_variable => (format!("--{name}"), variable.to_owned()),
+            ValueSource::CommandLine if is_in_file => (format!("--{name}"), format!("{name} in the --config file")),
+            ValueSource::EnvVariable if is_in_file => (variable.to_owned(), format!("{name} in the --config file")),
+            _ => return None,
+        };
+        let message = format!("{empty} is empty, but would override {other}: remove one of them\n");
+        Some(clap::Error::raw(ErrorKind::ValueValidation, message))
+    });
+    errors.collect()
 }
 
 /// Sets the default of each given option of `serve`, in every command that has the option.

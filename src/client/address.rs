@@ -11,6 +11,7 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Error, I
 
 use super::bearer::Bearer;
 use super::health::AcceptAnyCertificate;
+use crate::loopback::is_loopback_host;
 use crate::trust::Verifier;
 
 /// The interval between keep-alive pings while a call is open, and the timeout for each ping.
@@ -21,6 +22,8 @@ const PING_INTERVAL: Duration = Duration::from_secs(10);
 pub struct Address {
     pub(super) host: String,
     has_tls: bool,
+    /// Whether the address was written with `http://`, which lets a token cross the network without TLS.
+    allows_plain_http: bool,
     pub(super) endpoint: Endpoint,
     token_file: Option<PathBuf>,
 }
@@ -47,9 +50,29 @@ impl Tls {
 
 impl Address {
     /// Sets the file that contains the bearer token for calls to this address. With `None`, calls have no token.
+    ///
+    /// With a token, the address of another machine [needs TLS](Address::has_tls), unless it begins with `http://`.
     #[must_use]
     pub fn with_token(self, file: Option<PathBuf>) -> Address {
-        Address { token_file: file, ..self }
+        let address = if file.is_some() { self.for_tokens() } else { self };
+        Address { token_file: file, ..address }
+    }
+
+    /// Returns the address to which tokens may be sent. A bare address of another machine becomes `https://`.
+    pub(crate) fn for_tokens(self) -> Address {
+        if self.has_tls || self.allows_plain_http || self.is_loopback() {
+            return self;
+        }
+        Address { endpoint: self.https_endpoint(), has_tls: true, ..self }
+    }
+
+    pub(crate) fn is_loopback(&self) -> bool {
+        self.endpoint.uri().host().is_some_and(is_loopback_host)
+    }
+
+    /// Returns `HOST:PORT`, without a scheme.
+    pub(crate) fn host_and_port(&self) -> &str {
+        &self.host
     }
 
     pub(super) fn bearer(&self) -> Bearer {
@@ -68,11 +91,11 @@ impl Address {
         // A stream can be idle for a long time, so send pings to detect a dead connection.
         let endpoint =
             endpoint.tcp_nodelay(true).http2_keep_alive_interval(PING_INTERVAL).keep_alive_timeout(PING_INTERVAL);
-        Address { host, has_tls, endpoint, token_file: None }
+        Address { host, has_tls, allows_plain_http: false, endpoint, token_file: None }
     }
 
-    /// Returns whether the address begins with `https://`. For such an address, call [`Address::over`] before
-    /// connecting.
+    /// Returns whether the address needs TLS, as one with `https://` does. For such an address, call [`Address::over`]
+    /// before connecting.
     pub const fn has_tls(&self) -> bool {
         self.has_tls
     }
@@ -139,17 +162,17 @@ impl FromStr for Address {
             Some(("http", host)) => (false, host),
             _ => (false, text),
         };
+        let new_address =
+            |host| Address { allows_plain_http: text.starts_with("http://"), ..Address::new(host, has_tls) };
         if let Ok(addr) = host.parse::<SocketAddr>() {
-            return Ok(Address::new(Address::from(addr).host, has_tls));
+            return Ok(new_address(Address::from(addr).host));
         }
 
         let is_host_name = |host: &str| {
             !host.is_empty() && host.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter))
         };
         match host.rsplit_once(':') {
-            Some((name, port)) if is_host_name(name) && port.parse::<u16>().is_ok() => {
-                Ok(Address::new(host.to_owned(), has_tls))
-            }
+            Some((name, port)) if is_host_name(name) && port.parse::<u16>().is_ok() => Ok(new_address(host.to_owned())),
             _ => Err("expected HOST:PORT, such as localhost:50051 or https://dealer.example:443"),
         }
     }
@@ -157,7 +180,11 @@ impl FromStr for Address {
 
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if self.has_tls { "https://" } else { "" })?;
-        f.write_str(&self.host)
+        let scheme = match (self.has_tls, self.allows_plain_http) {
+            (true, _) => "https://",
+            (false, true) => "http://",
+            (false, false) => "",
+        };
+        write!(f, "{scheme}{}", self.host)
     }
 }

@@ -14,6 +14,10 @@ use crate::input;
 /// How often the token file is reread.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 
+/// The maximum length of a token. A dealer accepts 8 KiB of headers, and the other headers need the rest. It answers
+/// more with a bare HTTP status, which a client would take for an outage.
+const MAX_TOKEN_CHARS: usize = 7_500;
+
 /// An interceptor that adds a bearer token to each call, if one is configured.
 #[derive(Clone, Debug)]
 pub struct Bearer(Option<Arc<RwLock<AuthHeader>>>);
@@ -69,6 +73,15 @@ fn read_token_file(file: &Path) -> AuthHeader {
     }
 
     let token = text.trim();
+    if token.len() > MAX_TOKEN_CHARS {
+        return Err(format!(
+            "token file {}: the token is too long, with {} characters of at most {MAX_TOKEN_CHARS}. Have your identity \
+             provider drop large claims such as `groups`",
+            file.display(),
+            token.len()
+        ));
+    }
+
     let header = if token.is_ascii() { bearer_header(token).ok() } else { None };
     header.ok_or_else(|| format!("token file {}: expected only the token, as one line of ASCII", file.display()))
 }

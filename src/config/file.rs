@@ -51,9 +51,8 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<ConfigFileError>), 
     };
     let document = Document::parse(text).map_err(|error| {
         let line = line_of(error.span());
-        let has_backslash = text.lines().nth(line - 1).is_some_and(|text| text.contains('\\'));
-        let advice = if has_backslash { ". Write a path with backslashes in single quotes" } else { "" };
-        ConfigFileError { line, message: [error.message(), advice].concat() }
+        let advice = text.lines().nth(line - 1).map(advise_on_syntax).unwrap_or_default();
+        ConfigFileError { line, message: [error.message(), &advice].concat() }
     })?;
 
     let mut options = Vec::new();
@@ -69,6 +68,28 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<ConfigFileError>), 
         }
     }
     Ok((options, mistakes))
+}
+
+/// Names the likely cause of a syntax error in `line`, if it is hard to see. Text that was copied from a web page or a
+/// word processor often has such characters.
+fn advise_on_syntax(line: &str) -> String {
+    let lookalike = line.chars().find_map(|letter| {
+        let (name, remedy) = match letter {
+            '\u{a0}' | '\u{202f}' => ("a no-break space", "replace it with an ordinary space"),
+            _ if letter.is_whitespace() && !letter.is_ascii() => ("a special space", "replace it with an ordinary one"),
+            '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => ("an invisible character", "delete it"),
+            '\u{2010}'..='\u{2015}' | '\u{2212}' => ("a typographic dash", "replace it with -"),
+            '\u{2018}'..='\u{201f}' => ("a typographic quote", "replace it with a straight one"),
+            _ => return None,
+        };
+        Some(format!(". The line has {name} (U+{:04X}): {remedy}", u32::from(letter)))
+    });
+
+    match lookalike {
+        Some(advice) => advice,
+        None if line.contains('\\') => ". Write a path with backslashes in single quotes".to_owned(),
+        None => String::new(),
+    }
 }
 
 fn toml_item_to_strings(item: &Item) -> Option<Vec<String>> {

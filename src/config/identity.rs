@@ -14,10 +14,12 @@ pub struct IdentityConfig {
     pub token_keys: Option<PathBuf>,
 
     /// The audience that tokens must have in their `aud` claim.
-    #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", default_value = "razz-dealer", value_name = "AUDIENCE")]
+    #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", default_value = "razz-dealer", value_name = "AUDIENCE",
+          value_parser = parse_audience)]
     pub token_audience: String,
 
-    /// The issuer that tokens must have in their `iss` claim. By default, the issuer is not checked.
+    /// The issuer that tokens must have in their `iss` claim. It is required if --token-keys is a URL, because a
+    /// provider may sign the tokens of all its customers with the same keys.
     #[arg(long, env = "RAZZ_TOKEN_ISSUER", default_value = "", hide_default_value = true, value_name = "ISSUER")]
     pub token_issuer: String,
 
@@ -31,6 +33,18 @@ pub struct IdentityConfig {
     /// option. For several clients, repeat the option or separate them with commas.
     #[arg(long, env = "RAZZ_TOKEN_CLIENT_ID", value_name = "ID", value_delimiter = ',')]
     pub token_client_id: Vec<String>,
+}
+
+impl IdentityConfig {
+    /// Returns the required issuer. An empty value gives `None`, because scripts often pass on unset variables.
+    pub(crate) fn issuer(&self) -> Option<String> {
+        Some(self.token_issuer.clone()).filter(|issuer| !issuer.trim().is_empty())
+    }
+}
+
+/// Rejects an empty audience, which no token would match.
+pub(crate) fn parse_audience(text: &str) -> Result<String, &'static str> {
+    if text.trim().is_empty() { Err("expected an audience, such as razz-dealer") } else { Ok(text.to_owned()) }
 }
 
 /// The token with which a client authenticates to a service.

@@ -1,14 +1,13 @@
 //! Protects a visitor's browser from cross-site attacks: `Host` and `Origin` checks, the token cookie, and the security
 //! headers of each response.
 
-use std::net::IpAddr;
-
 use hyper::Method;
 use hyper::header::{COOKIE, HeaderMap, HeaderValue};
 use hyper::http::request::Parts;
 use hyper::http::uri::Authority;
 
 use super::Access;
+use crate::loopback::is_local_request;
 
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
                       connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
@@ -25,7 +24,7 @@ const SECURITY_HEADERS: [(&str, &str); 6] = [
 ];
 
 /// The maximum length of a token. Browsers drop a cookie of more than 4,096 bytes.
-const MAX_TOKEN_BYTES: usize = 4_000;
+pub(super) const MAX_TOKEN_BYTES: usize = 4_000;
 
 pub(super) fn add_security_headers(headers: &mut HeaderMap) {
     for (name, value) in SECURITY_HEADERS {
@@ -45,10 +44,7 @@ fn host(request: &Parts) -> Option<Authority> {
 /// Checks the request's `Host` and `Origin` headers. On failure, returns a message that explains the rejection.
 pub(super) fn check_host_and_origin(request: &Parts, access: &Access) -> Result<(), &'static str> {
     let host = host(request).ok_or("the request names no host")?;
-    // Without tokens, accept only a loopback `Host`, because any site can point its own DNS name at 127.0.0.1. Reject
-    // proxies too. A proxy goes undetected if it sends a loopback `Host` and neither of these two headers.
-    let is_forwarded = ["forwarded", "x-forwarded-for"].iter().any(|name| request.headers.contains_key(*name));
-    if *access != Access::Tokens && (is_forwarded || !is_loopback(host.host())) {
+    if *access != Access::Tokens && !is_local_request(&request.uri, &request.headers) {
         return Err("the dealer has no access control, so the console answers only at localhost, and to no proxy");
     }
     let is_same_origin = is_origin_of(header(request, "origin"), &host)
@@ -66,11 +62,6 @@ fn is_origin_of(origin: &str, host: &Authority) -> bool {
         let has_usual_port = matches!((scheme, host.port_u16()), ("https", Some(443)) | ("http", Some(80)));
         *host == origin || (has_usual_port && host.host().eq_ignore_ascii_case(origin))
     })
-}
-
-fn is_loopback(host: &str) -> bool {
-    host.eq_ignore_ascii_case("localhost")
-        || host.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
 }
 
 /// Returns whether `text` can be put into a cookie and a header without escaping.

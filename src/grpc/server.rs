@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::ensure;
 use tokio::net::TcpListener;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
@@ -27,6 +28,7 @@ use super::net::listener::{self, ConnectionLimits};
 use super::net::tls::{Tls, TlsFiles};
 use super::{services, status};
 use crate::dealer::Dealer;
+use crate::loopback::is_loopback_address;
 use crate::store::Writable;
 
 /// The limits and protocols for incoming connections.
@@ -82,17 +84,11 @@ impl Incoming {
         let web_origins: Arc<[_]> = origins.collect::<Result<_, _>>()?;
 
         let tls = settings.tls.clone().map(Tls::load).transpose()?;
-        Ok(Incoming {
-            listener,
-            settings,
-            web_origins,
-            tls,
-            callers: Arc::new(Callers::anybody()),
-            accepts_json: false,
-        })
+        Ok(Incoming { listener, settings, web_origins, tls, callers: Arc::new(Callers::local()), accepts_json: false })
     }
 
-    /// Accepts calls only from these callers. By default, authentication is off and every call is allowed.
+    /// Accepts calls only from these callers. By default, authentication is off, so the listener must be on
+    /// loopback, and calls through a proxy are rejected.
     #[must_use]
     pub fn with_callers(mut self, callers: Callers) -> Incoming {
         self.callers = Arc::new(callers);
@@ -104,6 +100,17 @@ impl Incoming {
     #[must_use]
     pub fn with_http_json(self, accepts_json: bool) -> Incoming {
         Incoming { accepts_json, ..self }
+    }
+
+    /// Fails if other machines can reach the listener, and no callers were chosen.
+    fn check_callers(&self) -> anyhow::Result<()> {
+        let address = self.listener.local_addr()?;
+        ensure!(
+            !self.callers.is_local_only || is_loopback_address(address),
+            "other machines may reach {address}, and there is no access control: listen on 127.0.0.1, or pass \
+             `Incoming::from(listener).with_callers(callers)`. `Callers::anybody()` allows every call"
+        );
+        Ok(())
     }
 
     pub(super) async fn serve(self, transport: Transport, stop: impl Future<Output = ()>) {
@@ -123,7 +130,7 @@ impl From<TcpListener> for Incoming {
             settings: ConnectionSettings::default(),
             web_origins: Arc::default(),
             tls: None,
-            callers: Arc::new(Callers::anybody()),
+            callers: Arc::new(Callers::local()),
             accepts_json: false,
         }
     }
@@ -134,6 +141,9 @@ impl From<TcpListener> for Incoming {
 ///
 /// It also runs [`Dealer::feed_watchers`] and hashes the signed log, but does not start the clock. For time-outs and
 /// automatic deals, run [`Dealer::run_jobs`] alongside it, as the [crate's example](crate) does.
+///
+/// # Errors
+/// If the listener is not on loopback, and [`Incoming::with_callers`] has not said who may call.
 pub fn serve(
     incoming: impl Into<Incoming>,
     dealer: Arc<Dealer>,
@@ -161,6 +171,8 @@ pub(crate) async fn serve_calls(
     writable: Option<Arc<dyn Writable>>,
     mut stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
+    incoming.check_callers()?;
+
     // Load these before serving. Otherwise a restarted dealer would accept a revoked token, omit a stop from its views,
     // or show the wrong tournament level.
     let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));

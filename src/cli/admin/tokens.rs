@@ -63,7 +63,8 @@ pub struct IssueTokenArgs {
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct Claims {
     /// The token's audience (`aud`). It must match the service's --token-audience.
-    #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", value_name = "AUDIENCE", default_value = "razz-dealer")]
+    #[arg(long, env = "RAZZ_TOKEN_AUDIENCE", value_name = "AUDIENCE", default_value = "razz-dealer",
+          value_parser = crate::config::parse_audience)]
     audience: String,
     /// The token's issuer (`iss`). It must match the service's --token-issuer, if that is set.
     #[arg(long, env = "RAZZ_TOKEN_ISSUER", value_name = "ISSUER", default_value = "", hide_default_value = true)]

@@ -13,8 +13,8 @@ use crate::os::shell_quote;
 /// Options for connecting to a service that uses TLS or authentication.
 #[derive(Clone, Debug, clap::Args)]
 pub struct AccessArgs {
-    /// Use TLS, and trust the CAs in this PEM file. Without this option, TLS is used if the address begins with
-    /// `https://`, and the system's CAs are trusted.
+    /// Use TLS, and trust the CAs in this PEM file. Without this option, the system's CAs are trusted, and TLS is used
+    /// if the address begins with `https://`, or if a token goes to another machine and the address lacks `http://`.
     #[arg(long, env = "RAZZ_CA", value_name = "FILE")]
     ca: Option<PathBuf>,
 
@@ -80,17 +80,14 @@ impl AccessArgs {
     }
 
     pub(in crate::cli) fn build_target(&self, address: &Address) -> anyhow::Result<Target> {
+        let address = address.clone().with_token(self.token.token_file.clone());
         let tls = if address.has_tls() || self.ca.is_some() {
             let ca = self.ca.as_deref().map(read).transpose()?;
             Some(Tls { ca, ..self.certificate.read_tls_files()? })
         } else {
             None
         };
-        Target::configure_as_current(
-            address.clone().with_token(self.token.token_file.clone()),
-            tls,
-            ConnectionOptionSet::Standard,
-        )
+        Target::configure_as_current(address, tls, ConnectionOptionSet::Standard)
     }
 }
 

@@ -125,6 +125,7 @@ impl Target {
     }
 
     fn connection_hint(&self, diagnosis: &Diagnosis) -> String {
+        let host = self.address.host_and_port();
         let fixed = match (diagnosis, self.options) {
             (Diagnosis::UnknownHost, _) => "cannot be found: check the host name in --connect, and your DNS",
             (Diagnosis::NotListening, _) => {
@@ -136,13 +137,22 @@ impl Target {
             }
             (Diagnosis::NeedsTls, ConnectionOptionSet::Health) => "uses TLS: add --tls",
             (Diagnosis::NeedsTls, _) => {
-                return format!("uses TLS: use --connect https://{}, and add --ca FILE for a private CA", self.address);
+                return format!("uses TLS: use --connect https://{host}, and add --ca FILE for a private CA");
             }
             (Diagnosis::HasNoTls, ConnectionOptionSet::Health) => {
                 "does not use TLS: connect without --tls, RAZZ_TLS_CERTIFICATE and https://"
             }
+            (Diagnosis::HasNoTls, _) if self.tls.ca.is_none() && !self.address.is_loopback() => {
+                return format!(
+                    "does not use TLS, which a token needs beyond this machine: start it with --tls-certificate, or, \
+                     on a private network, use --connect http://{host}"
+                );
+            }
             (Diagnosis::HasNoTls, _) => {
-                "does not use TLS: connect without --ca, RAZZ_CA and https://, or start it with --tls-certificate"
+                return format!(
+                    "does not use TLS: connect without --ca, RAZZ_CA and https://, as in --connect http://{host}, or \
+                     start it with --tls-certificate"
+                );
             }
             (Diagnosis::ServerCertificate(why), _) => return self.certificate_hint(why),
             (Diagnosis::NeedsClientCertificate, ConnectionOptionSet::Console) => {
@@ -220,7 +230,10 @@ fn tls_files_error_message(tls: &Tls) -> String {
              any --ca a CA certificate, all as PEM"
         }
         (None, Some(_)) => "--ca needs CA certificates as PEM",
-        (None, None) => "no trusted CA was found on this system: check SSL_CERT_FILE, or add --ca FILE",
+        (None, None) => {
+            "no trusted CA was found on this system: check SSL_CERT_FILE, or add --ca FILE. If the service has no TLS, \
+             begin --connect with http://"
+        }
     };
     format!("the TLS files cannot be used: {expected}")
 }

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, anyhow};
 
-use super::{connections, console, process, telemetry_settings, webhooks};
+use super::{connections, console, forgotten_config, process, telemetry_settings, webhooks};
 use crate::cli::args::{database, database_guard, deck_keys, log_keys, verifier_keys};
 use crate::cli::output::format_error_chain;
 use crate::config::{DatabaseUrl, IdentityConfig, ServeConfig};
@@ -60,6 +60,20 @@ impl ConfigErrors {
         self.record_machine_error(console::check_console_option(config));
     }
 
+    /// Checks that tokens do not cross a network unencrypted by accident.
+    fn check_encryption(&mut self, config: &ServeConfig) {
+        // Half of a TLS setup has its own error.
+        let has_tls = config.tls.tls_certificate.is_some() || config.tls.missing().is_some();
+        if config.identity.token_keys.is_none() || has_tls {
+            return;
+        }
+
+        self.record_machine_error(process::check_plain_listener("--listen", config.listen, config.plain_http));
+        if let Some(address) = config.console {
+            self.record_machine_error(process::check_plain_listener("--console", address, config.plain_http));
+        }
+    }
+
     fn add_machine_error(&mut self, error: anyhow::Error) {
         self.0.push(ConfigError { error, depends_on_machine: true });
     }
@@ -109,6 +123,7 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         errors.0.push(ConfigError { error: error.into(), depends_on_machine });
     }
     errors.check_addresses(config);
+    errors.check_encryption(config);
 
     let database = errors.record_error(DatabaseUrl::parse(&config.database));
     let owner = match config.owner_database.as_deref() {
@@ -149,6 +164,7 @@ pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<Validate
         errors.record_machine_error(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
 
     if let Some(url) = &database {
+        errors.record_machine_error(forgotten_config::check_config_not_forgotten(config, url, !uses_default_key));
         errors.record_machine_error(database_guard::check_database_not_lost(url, !uses_default_key));
     }
     if config.owner_database.is_some() && !config.migrate {
@@ -203,11 +219,10 @@ fn check_key_url(config: &ServeConfig) -> anyhow::Result<()> {
 
 /// Builds the authenticator, which identifies callers by token or client certificate, or not at all.
 fn build_authenticator(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::Result<Callers> {
-    let IdentityConfig { token_keys, token_audience, token_issuer, token_roles_claim, token_client_id } =
-        config.identity.clone();
+    let IdentityConfig { token_keys, token_audience, token_roles_claim, token_client_id, .. } = config.identity.clone();
     match (token_keys, &config.tls.client_ca) {
         (Some(keys), _) => {
-            let issuer = Some(token_issuer).filter(|issuer| !issuer.is_empty());
+            let issuer = config.identity.issuer();
             let claims = ClaimRules::new(&token_roles_claim, &token_client_id);
             Callers::with_claim_rules(
                 &keys,
@@ -218,6 +233,7 @@ fn build_authenticator(config: &ServeConfig, proxy: Option<&Proxy>) -> anyhow::R
             )
         }
         (None, Some(_)) => Ok(Callers::with_certificates(World::system())),
-        (None, None) => Ok(Callers::anybody()),
+        (None, None) if config.trust_callers => Ok(Callers::anybody()),
+        (None, None) => Ok(Callers::local()),
     }
 }

@@ -15,11 +15,12 @@ use crate::cli::console_server;
 use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
-use crate::config::{ServeConfig, parse_listen_address, parse_switch};
+use crate::config::{ServeConfig, parse_listen_address, parse_log_filter, parse_switch};
 use crate::console::{Access, Console};
 use crate::evidence::Verifier;
 use crate::grpc::{PageServer, ROLES, TlsFiles};
 use crate::input;
+use crate::loopback::is_loopback_address;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 
@@ -28,12 +29,12 @@ use crate::world::World;
 // environment and `--config` file with a dealer.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct ConsoleArgs {
-    /// The address of the dealer.
+    /// The address of the dealer. The console sends its visitors' tokens there, so it uses TLS for another machine,
+    /// unless the address begins with `http://`.
     #[arg(long, default_value = "127.0.0.1:50051", value_name = "HOST:PORT")]
     connect: Address,
 
-    /// Connect to the dealer over TLS, and trust the CAs in this PEM file. Without this option, TLS is used if the
-    /// address begins with `https://`, and the system's CAs are trusted.
+    /// Connect to the dealer over TLS, and trust the CAs in this PEM file instead of the system's.
     #[arg(long, env = "RAZZ_CA", value_name = "FILE")]
     ca: Option<PathBuf>,
 
@@ -51,6 +52,11 @@ pub(in crate::cli) struct ConsoleArgs {
     #[arg(long, env = "RAZZ_CONSOLE_TLS_KEY", value_name = "FILE", requires = "tls_certificate")]
     tls_key: Option<PathBuf>,
 
+    /// Serve plain HTTP on a --listen address that other machines can reach. Anyone on that network can then read
+    /// tokens and cards, so use this only on a private network, such as behind a proxy with TLS.
+    #[arg(long, env = "RAZZ_PLAIN_HTTP", value_parser = parse_switch)]
+    plain_http: bool,
+
     #[command(flatten)]
     verifier_keys: VerifierKeys,
 
@@ -64,7 +70,8 @@ pub(in crate::cli) struct ConsoleArgs {
     max_connections: u32,
 
     /// The log level, or a filter such as `info,razz_dealer=debug`.
-    #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER")]
+    #[arg(long, env = "RAZZ_LOG", default_value = "info", value_name = "FILTER",
+          value_parser = parse_log_filter)]
     log: String,
 
     /// Write each log line as a JSON object.
@@ -78,8 +85,9 @@ impl ConsoleArgs {
             Some(path) => Some(input::read_and_decode_file(path).with_context(|| format!("--ca {}", path.display()))?),
             None => None,
         };
-        let tls = (self.connect.has_tls() || self.ca.is_some()).then_some(Tls { ca, identity: None });
-        Ok(Target::configure_as_current(self.connect.clone(), tls, ConnectionOptionSet::Console)?.address)
+        let address = self.connect.clone().for_tokens();
+        let tls = (address.has_tls() || self.ca.is_some()).then_some(Tls { ca, identity: None });
+        Ok(Target::configure_as_current(address, tls, ConnectionOptionSet::Console)?.address)
     }
 
     fn tls_files(&self) -> Option<TlsFiles> {
@@ -103,6 +111,9 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     let pool = Pool::new(dealer.clone());
     let access = detect_access_control(&pool, &dealer).await?;
     check_address("--listen", args.listen, &access)?;
+    if args.tls_files().is_none() {
+        process::check_plain_listener("--listen", args.listen, args.plain_http)?;
+    }
     let max_connections = process::cap_to_open_file_limit(args.max_connections, process::CONSOLE_POOL_FILES, 1)?;
     let bound = BoundConsole::new(args.listen, "--listen", args.tls_files(), max_connections, pool, access).await?;
 
@@ -131,7 +142,7 @@ async fn detect_access_control(pool: &Pool, dealer: &Address) -> anyhow::Result<
 
 fn check_address(option: &str, address: SocketAddr, access: &Access) -> anyhow::Result<()> {
     ensure!(
-        *access == Access::Tokens || process::is_loopback(address),
+        *access == Access::Tokens || is_loopback_address(address),
         "{option} {address}: the dealer has no access control, so every visitor could move chips and open decks. Give \
          the dealer --token-keys, or use 127.0.0.1:{}",
         address.port()
@@ -181,13 +192,6 @@ impl BoundConsole {
         access: Access,
     ) -> anyhow::Result<BoundConsole> {
         let listener = bind_listener(address, "console address", option).await?;
-        if tls.is_none() && !process::is_loopback(address) {
-            tracing::warn!(
-                "the console uses plain HTTP, so others on the network can read its visitors' tokens: add \
-                 --tls-certificate and --tls-key, or put a proxy with TLS in front of it"
-            );
-        }
-
         let scheme = if tls.is_some() { "https" } else { "http" };
         let url = format!("{scheme}://{}/", Address::from(listener.local_addr()?));
         Ok(BoundConsole { url, site: PageServer::new(listener, max_connections).with_tls(tls)?, pool, access })

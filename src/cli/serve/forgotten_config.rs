@@ -1,42 +1,51 @@
-//! Warns if `serve` runs in a folder that `init` has set up, but without that folder's configuration file. It cannot
-//! refuse, because released scripts may do this on purpose.
+//! Refuses to serve a room that has a configuration file without the settings of that file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use anyhow::bail;
+
 use super::init::CONFIG;
 use super::process::has_authentication;
-use crate::config::{DatabaseUrl, ServeConfig, load_file, read_file};
+use crate::config::{DEFAULT_DATABASE, DatabaseUrl, ServeConfig, load_file, read_file};
 use crate::os::{path_id, shell_quote};
 
-/// Logs a warning for each nearby configuration file that has access control or a deck key which this dealer lacks.
-pub(super) fn warn_about_forgotten_config(config: &ServeConfig, database: &DatabaseUrl, has_deck_keys: bool) {
+/// Checks that no nearby configuration file has a database, access control or a deck key that this dealer would miss.
+///
+/// # Errors
+/// If there is such a file. The error has the command that uses it.
+pub(super) fn check_config_not_forgotten(
+    config: &ServeConfig,
+    database: &DatabaseUrl,
+    has_deck_keys: bool,
+) -> anyhow::Result<()> {
     for file in nearby_config_files(config, database) {
         let options = read_options(&file);
+        let saved_database = options.get("database").filter(|saved| **saved != config.database);
+        let names_other_database = saved_database.is_some_and(|saved| !is_same_database(saved, database));
+        let has_access_control = options.contains_key("token-keys") || options.contains_key("client-ca");
+
         let mut effects = Vec::new();
-        if !has_authentication(config) && (options.contains_key("token-keys") || options.contains_key("client-ca")) {
-            effects.push("Callers need no token, and can do anything.".to_owned());
+        if config.database == DEFAULT_DATABASE && names_other_database {
+            effects.push("book payments into another database");
         }
-        if !has_deck_keys
-            && options.contains_key("key-file")
-            && let Some(key) = database.key_path()
-        {
-            effects.push(format!(
-                "Decks are encrypted with a second key, {}: if this dealer deals a hand in your room, add that key to \
-                 key-file.",
-                key.display()
-            ));
+        if has_access_control && !has_authentication(config) && !config.trust_callers {
+            effects.push("let callers do anything without a token");
+        }
+        if options.contains_key("key-file") && !has_deck_keys && database.key_path().is_some() {
+            effects.push("encrypt decks with a second key");
         }
 
         if !effects.is_empty() {
-            tracing::warn!(
-                "this dealer does not use the {CONFIG} in its folder. {} To serve that room, stop this dealer, and run \
-                 `razz-dealer serve --config {}`",
-                effects.join(" "),
+            bail!(
+                "this dealer does not use the {CONFIG} in its folder, so it would {}. To serve that room, run \
+                 `razz-dealer serve --config {}`. For a separate room, use another folder",
+                effects.join(", and "),
                 shell_quote(&file)
             );
         }
     }
+    Ok(())
 }
 
 /// Returns the configuration files next to the SQLite file and the deck keys. Also returns the one in the working

@@ -9,6 +9,7 @@ use crate::cli::exit::UNAVAILABLE;
 use crate::cli::signals;
 use crate::client::Pool;
 use crate::config::ServeConfig;
+use crate::loopback::is_loopback_address;
 use crate::world::panics;
 use crate::{grpc, os, telemetry};
 
@@ -74,9 +75,23 @@ pub(super) fn check_auth_option_conflict(config: &ServeConfig) -> anyhow::Result
 pub(super) fn check_listen_address(config: &ServeConfig) -> anyhow::Result<()> {
     let listen = config.listen;
     ensure!(
-        has_authentication(config) || config.trust_callers || is_loopback(listen),
+        has_authentication(config) || config.trust_callers || is_loopback_address(listen),
         "--listen {listen}: other machines may reach this address, and there is no access control. Add --token-keys, \
          or listen on 127.0.0.1. If only your own platform can reach the address, you can add --trust-callers instead"
+    );
+    Ok(())
+}
+
+/// Checks a listener that takes tokens and has no TLS.
+///
+/// # Errors
+/// If other machines can reach `address`, and the operator has not allowed that.
+pub(super) fn check_plain_listener(option: &str, address: SocketAddr, allows_plain_http: bool) -> anyhow::Result<()> {
+    ensure!(
+        allows_plain_http || is_loopback_address(address),
+        "{option} {address}: without TLS, others on the network could read tokens and cards. Add --tls-certificate and \
+         --tls-key. On a private network, such as behind a proxy with TLS, you can set RAZZ_PLAIN_HTTP=1 or add \
+         --plain-http instead"
     );
     Ok(())
 }
@@ -84,14 +99,9 @@ pub(super) fn check_listen_address(config: &ServeConfig) -> anyhow::Result<()> {
 /// Logs a warning if `--trust-callers` exposes the service to other machines.
 pub(super) fn warn_about_access(config: &ServeConfig) {
     let listen = config.listen;
-    if config.trust_callers && !is_loopback(listen) {
+    if config.trust_callers && !is_loopback_address(listen) {
         tracing::warn!(%listen, "there is no access control: anyone who can connect to this address can do anything");
     }
-}
-
-/// Whether only this machine can reach the address.
-pub(super) fn is_loopback(address: SocketAddr) -> bool {
-    address.ip().to_canonical().is_loopback()
 }
 
 /// Returns the dealer's connection limit. The console, if enabled, has a separate limit of the same size.

@@ -36,6 +36,8 @@ const FORGED_CACHE_SIZE: NonZeroUsize = NonZeroUsize::new(1_000).unwrap();
 /// Determines who may call the service, and how they are authenticated.
 pub struct Callers {
     mode: AuthMode,
+    /// Whether calls from other machines are rejected, because nobody has said who may make them.
+    pub(in crate::grpc) is_local_only: bool,
     /// Finds the method for a request path. A sandbox uses a function that also finds its extra method.
     pub(super) lookup_method: fn(&str) -> Method,
 }
@@ -101,12 +103,13 @@ struct KeyCache {
 
 impl Callers {
     fn new(mode: AuthMode) -> Callers {
-        Callers { mode, lookup_method: methods::lookup_method }
+        Callers { mode, is_local_only: false, lookup_method: methods::lookup_method }
     }
 
-    /// Allows calls to `SandboxService` in addition to the usual services.
+    /// Allows calls to `SandboxService` in addition to the usual services. A sandbox has nothing to protect, so
+    /// tests may call it under any name.
     pub(crate) fn allow_sandbox(self) -> Callers {
-        Callers { lookup_method: methods::lookup_sandbox_method, ..self }
+        Callers { is_local_only: false, lookup_method: methods::lookup_sandbox_method, ..self }
     }
 
     /// Turns authentication off, so that every call is allowed.
@@ -114,11 +117,16 @@ impl Callers {
         Callers::new(AuthMode::Disabled(Arc::new(Caller::anybody())))
     }
 
+    /// Like `anybody`, but only for calls from this machine.
+    pub(crate) fn local() -> Callers {
+        Callers { is_local_only: true, ..Callers::anybody() }
+    }
+
     /// Requires each caller to present a client certificate, or a token signed with a key from this key set (JWKS).
     /// `path` is a file or an https URL. This function blocks while it reads the set. The server reloads the set later.
     ///
     /// # Errors
-    /// If the set cannot be read or has no usable key.
+    /// If the set cannot be read or has no usable key, or if `path` is a URL and `rules` has no issuer.
     pub fn with_tokens(path: &Path, rules: TokenRules, world: World) -> anyhow::Result<Callers> {
         Callers::with_claim_rules(path, rules, ClaimRules::default(), None, world)
     }
@@ -138,6 +146,7 @@ impl Callers {
     ) -> anyhow::Result<Callers> {
         let source = KeySource::new(path, proxy).context("token keys")?;
         let context = || format!("token keys {source}");
+        source.check_issuer(rules.issuer.as_deref()).with_context(context)?;
         let text = source.read_blocking().with_context(context)?;
         let keys = TokenKeys::parse_usable_keys(&text).with_context(context)?;
         Ok(Callers::new(AuthMode::with_auth(world, Some(TokenConfig { source, rules, claims }), text, keys)))

@@ -73,6 +73,16 @@ impl KeySource {
         Ok(KeySource::Provider(Box::new(provider)))
     }
 
+    /// Checks that the keys of an identity provider come with an issuer.
+    pub fn check_issuer(&self, issuer: Option<&str>) -> anyhow::Result<()> {
+        ensure!(
+            issuer.is_some() || matches!(self, KeySource::File(_)),
+            "a URL also needs --token-issuer (RAZZ_TOKEN_ISSUER), because a provider may sign the tokens of all its \
+             customers with the same keys. Set it to the claim `iss` of your tokens"
+        );
+        Ok(())
+    }
+
     /// Reads the key set before the service starts, blocking the thread. A dealer must not start without keys, because
     /// it would look healthy while rejecting every player and folding their hands.
     pub fn read_blocking(&self) -> anyhow::Result<Vec<u8>> {

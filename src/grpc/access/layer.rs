@@ -20,6 +20,7 @@ use crate::grpc::net::peer::Peer;
 use crate::grpc::net::ticket::NeedsSeat;
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
+use crate::loopback::is_local_request;
 use crate::pb::watch_service_server::SERVICE_NAME as WATCH_SERVICE;
 
 /// Admits only the calls that the method table allows. Adds an `Arc<Caller>` to the extensions of an admitted request,
@@ -45,6 +46,7 @@ pub(in crate::grpc) struct AccessService<S> {
 enum AccessError {
     NotAuthenticated(NotAuthenticated),
     NotAllowed { needed: &'static [Role], second_role: Option<Role>, caller: Arc<Caller> },
+    NotLocal,
     NoSuchMethod,
     ConnectionLimit(Limit),
 }
@@ -64,6 +66,7 @@ impl AccessError {
                     format!("this method needs the role {any_of}{second}, and yours is {roles}"),
                 )
             }
+            AccessError::NotLocal => status::access::not_local(),
             AccessError::NoSuchMethod => status::no_such_method(),
             AccessError::ConnectionLimit(limit) => status::too_many_connections(*limit),
         }
@@ -81,6 +84,10 @@ impl<S> AccessService<S> {
                 ticket.record_health_check();
             }
             return Ok(None);
+        }
+
+        if self.callers.is_local_only && !is_local_request(request.uri(), request.headers()) {
+            return Err(AccessError::NotLocal);
         }
 
         let identity =

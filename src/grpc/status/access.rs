@@ -25,6 +25,13 @@ pub(in crate::grpc) fn not_allowed(cause: &'static str, message: String) -> Stat
     permission_denied(cause).into_status(message)
 }
 
+/// Returns the status for a call from another machine to a dealer without access control.
+pub(in crate::grpc) fn not_local() -> Status {
+    let message = "the dealer has no access control, so it answers only at localhost, and to no proxy. Start it with \
+                   --token-keys, or with --trust-callers if only your own platform can reach it";
+    not_allowed("WRONG_HOST", message.to_owned())
+}
+
 /// Returns the status for a caller who has none of the `needed` roles.
 pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status {
     let names: Vec<_> = needed.iter().map(|role| role.name()).collect();

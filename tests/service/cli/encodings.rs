@@ -58,7 +58,7 @@ fn tokens_keys_and_config_are_read_in_windows_encodings() {
         save("token", &run("tokens issue --key first.pem --role auditor --name ann"));
         save("razz.toml", "token-keys = 'clés.json'\nlisten = '127.0.0.1:0'\n");
         save("secret", &format!("whsec_{}\n", "A".repeat(32)));
-        run("config print --strict --webhook-url http://127.0.0.1:1/ --webhook-secret-file secret");
+        run("config print --strict --config razz.toml --webhook-url http://127.0.0.1:1/ --webhook-secret-file secret");
 
         let serve = ServeProcess::spawn(command_in(folder, "serve --config razz.toml --log-json --database x.db"));
         let list = format!("tables --connect {} --token-file token", serve.addr());

@@ -77,6 +77,13 @@ impl InitDir {
         ServeProcess::spawn(command(&["serve", "--config", &self.path("razz.toml").display().to_string()]))
     }
 
+    /// Builds a `serve` command that runs in the folder, with only these options.
+    fn serve_command(&self, options: &str) -> Command {
+        let mut serve = command(&["serve", "--listen=127.0.0.1:0", "--log-json"]);
+        serve.args(options.split_whitespace()).current_dir(self.path(""));
+        serve
+    }
+
     /// Checks that the dealer requires and accepts the generated token, and that the published key verifies its log.
     async fn assert_dealer_works(&self) {
         let serve = self.serve();
@@ -395,36 +402,51 @@ async fn init_checks_the_database_before_it_creates_anything() {
 }
 
 #[test]
-fn serve_warns_if_the_configuration_file_is_forgotten() {
+fn serve_refuses_if_the_configuration_file_is_forgotten() {
+    const EFFECTS: [&str; 3] = ["another database", "without a token", "a second key"];
     let dir = InitDir::new(&[]);
     dir.init(&[], 0, "is ready");
 
-    for (options, is_open, has_second_key) in [
-        ("--config razz.toml", false, false),
-        ("--database razz.db --key-file deck.key --token-keys token-keys.json", false, false),
-        ("--database ../other.db", false, false),
-        ("--database ../other.db --key-file deck.key", true, false),
-        ("--database razz.db --token-keys token-keys.json", false, true),
-        ("--database razz.db", true, true),
-        ("", true, true),
+    for (options, effects) in [
+        ("--database ../other.db --key-file deck.key", [false, true, false]),
+        ("--database razz.db --token-keys token-keys.json", [false, false, true]),
+        ("--database razz.db", [false, true, true]),
+        ("--key-file deck.key --token-keys token-keys.json", [true, false, false]),
+        ("", [true, true, true]),
     ] {
-        let mut serve = command(&["serve", "--listen=127.0.0.1:0", "--log-json"]);
-        serve.args(options.split_whitespace()).current_dir(dir.path(""));
-        let log = ServeProcess::spawn(serve).log();
+        let RunOutput { code, err, .. } = Process::spawn(dir.serve_command(options)).finish(TIMEOUT);
 
-        let found = ["need no token", "a second key", "razz.toml'`"].map(|words| log.contains(words));
-        assert_eq!(found, [is_open, has_second_key, is_open || has_second_key], "{options}: {log}");
+        assert_eq!((code, EFFECTS.map(|words| err.contains(words))), (Some(2), effects), "{options}: {err}");
+        assert!(err.contains("run `razz-dealer serve --config '/"), "{err}");
+    }
+    assert!(!dir.path("razz-dealer.db").exists() && !dir.path("razz.db.key").exists());
+}
+
+#[test]
+fn serve_starts_beside_a_configuration_file_if_it_misses_nothing() {
+    let dir = InitDir::new(&[]);
+    dir.init(&[], 0, "is ready");
+    let plain = InitDir::new(&[]);
+    fs::create_dir(plain.path("")).expect("created");
+    fs::write(plain.path("razz.toml"), "database = 'sqlite:razz-dealer.db'").expect("written");
+
+    for (dir, options) in [
+        (&dir, "--config razz.toml"),
+        (&dir, "--database razz.db --key-file deck.key --token-keys token-keys.json"),
+        (&dir, "--database razz.db --key-file deck.key --trust-callers"),
+        (&dir, "--database ../other.db"),
+        (&plain, "--config razz.toml"),
+    ] {
+        assert_eq!(ServeProcess::spawn(dir.serve_command(options)).terminate(), Some(0), "{options}");
     }
 }
 
 #[test]
-fn serve_warns_about_a_database_outside_the_folder() {
+fn serve_refuses_a_database_outside_the_folder_without_its_configuration_file() {
     let dir = InitDir::new(&["--database", "outside.db"]);
     dir.init(&[], 0, "is ready");
 
-    let mut serve = command(&["serve", "--listen=127.0.0.1:0", "--log-json", "--database=../outside.db"]);
-    serve.current_dir(dir.path(""));
-    let log = ServeProcess::spawn(serve).log();
+    let RunOutput { code, err, .. } = Process::spawn(dir.serve_command("--database=../outside.db")).finish(TIMEOUT);
 
-    assert!(log.contains("need no token") && log.contains("a second key"), "{log}");
+    assert!(code == Some(2) && err.contains("without a token") && err.contains("a second key"), "{err}");
 }

@@ -69,6 +69,7 @@ async fn console_ignores_credentials_and_listen_address_in_environment() {
     command.envs([
         ("RAZZ_LISTEN", address.as_str()),
         ("RAZZ_CONSOLE_LISTEN", "0.0.0.0:0"),
+        ("RAZZ_PLAIN_HTTP", "1"),
         ("RAZZ_TOKEN_FILE", "token"),
         ("RAZZ_CERTIFICATE", "server.pem"),
         ("RAZZ_CERTIFICATE_KEY", "server.key"),
@@ -83,7 +84,7 @@ async fn console_ignores_credentials_and_listen_address_in_environment() {
 
     running.signal("TERM");
     let ended = running.finish(TIMEOUT);
-    assert!(ended.code == Some(0) && ended.err.contains("plain HTTP"), "{}", ended.err);
+    assert_eq!(ended.code, Some(0), "{}", ended.err);
 }
 
 async fn status_over_tls(authority: &Authority, address: SocketAddr, token: &str) -> u16 {

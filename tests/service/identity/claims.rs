@@ -28,6 +28,7 @@ async fn check_claims(options: &[&str], variables: &[(&str, &str)], default_clai
     provider.publish(&[encryption, signing]);
 
     let mut serve = provider.serve_command();
+    serve.env("RAZZ_TOKEN_ISSUER", default_claims["iss"].as_str().expect("an issuer"));
     serve.args(options).envs(variables.iter().copied());
     let serve = ServeProcess::spawn(serve);
 

@@ -37,7 +37,7 @@ fn serve_accepts_tokens_issued_by_the_cli() {
     let contradiction = run(&[&serve[..], &["--trust-callers"]].concat());
     assert!(contradiction.code == Some(2) && contradiction.err.contains("--trust-callers"), "{}", contradiction.err);
 
-    let serve = ServeProcess::spawn(command(&serve));
+    let serve = ServeProcess::spawn(command(&[&serve[..], &["--plain-http"]].concat()));
     assert!(!serve.log().contains("no access control"), "{}", serve.log());
 
     let address = format!("127.0.0.1:{}", serve.addr().port());

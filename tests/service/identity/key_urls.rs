@@ -1,12 +1,16 @@
 //! Tests downloading the key set from an identity provider, which may rotate its keys at any time.
 
-use razz_dealer::identity::Role;
+use std::path::Path;
+
+use razz_dealer::grpc::Callers;
+use razz_dealer::identity::{Role, TokenRules};
+use razz_dealer::world::World;
 use serde_json::json;
 use support::command::{Process, ServeProcess};
 use support::errors::assert_error;
 use support::wait::{TIMEOUT, eventually};
 
-use super::auth_server::{issue_token, signing_key};
+use super::auth_server::{issue_token, signing_key, token_rules};
 use super::provider::{Provider, RsaKey, get_server_info, http_response};
 
 /// The length in Base64 of an RSA modulus of about 1024 bits.
@@ -105,7 +109,7 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
     provider.respond_with(&[http_response("302 Found\r\nlocation: /moved", ""), http_response("200 OK", &set)]);
 
     let serve = ServeProcess::spawn(provider.serve_command());
-    let claims = json!({ "sub": "lobby", "aud": "razz-dealer", "exp": YEAR_2100, "roles": "platform" });
+    let claims = json!({ "iss": "tests", "sub": "lobby", "aud": "razz-dealer", "exp": YEAR_2100, "roles": "platform" });
 
     get_server_info(&serve, &rsa.sign_token("padded", &claims)).await.expect("the good key");
     assert_error(
@@ -119,6 +123,26 @@ async fn weak_and_unknown_keys_are_skipped_with_a_warning() {
         let warning = format!(r#"skipped key \"{}\""#, key["kid"].as_str().expect("an id"));
         eventually(&warning, async || serve.log().contains(&warning)).await;
     }
+}
+
+/// A provider may sign the tokens of all its customers with the same keys.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
+async fn key_url_needs_an_issuer() {
+    let provider = Provider::start().await;
+    provider.publish(&[signing_key(1).public()]);
+    let [mut unset, mut empty] = [(); 2].map(|()| provider.serve_command());
+    unset.env_remove("RAZZ_TOKEN_ISSUER");
+    empty.env("RAZZ_TOKEN_ISSUER", " ");
+
+    let ended = [unset, empty].map(|serve| Process::spawn(serve).finish(TIMEOUT));
+    let rules = TokenRules { issuer: None, ..token_rules() };
+    let embedded = Callers::with_tokens(Path::new(&provider.url), rules, World::system()).expect_err("no issuer");
+
+    for ended in ended {
+        assert!(ended.code == Some(2) && ended.err.contains("also needs --token-issuer"), "{}", ended.err);
+    }
+    assert!(format!("{embedded:#}").contains("also needs --token-issuer"), "{embedded:#}");
 }
 
 /// The exit code is 3 if a restart may fix the error, and 2 otherwise.

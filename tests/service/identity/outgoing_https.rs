@@ -27,8 +27,8 @@ fn command_in_provider_dir(provider: &Provider, arguments: &[&str], variables: &
 /// `expected` is empty.
 fn check_key_download(provider: &Provider, variables: &str, expected: &str) {
     provider.publish(&[signing_key(1).public()]);
-    let print =
-        command_in_provider_dir(provider, &["config", "print", "--strict", "--token-keys", &provider.url], variables);
+    let arguments = ["config", "print", "--strict", "--token-keys", &provider.url, "--token-issuer", "tests"];
+    let print = command_in_provider_dir(provider, &arguments, variables);
     let RunOutput { code, out, err } = Process::spawn(print).finish(TIMEOUT);
     assert!(
         (code == Some(0)) == expected.is_empty() && err.contains(expected),

@@ -121,7 +121,7 @@ impl Provider {
     /// Builds a `serve` command that downloads its token keys from this provider.
     pub fn serve_command(&self) -> Command {
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", "sqlite:x.db"]);
-        serve.current_dir(self.folder.path()).env("RAZZ_TOKEN_KEYS", &self.url);
+        serve.current_dir(self.folder.path()).env("RAZZ_TOKEN_KEYS", &self.url).env("RAZZ_TOKEN_ISSUER", "tests");
         serve.env("SSL_CERT_FILE", "tls.crt").env_remove("SSL_CERT_DIR");
         serve
     }

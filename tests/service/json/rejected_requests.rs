@@ -185,7 +185,7 @@ async fn partial_body_of_cancelled_deposit_is_not_booked() {
     let (calls, connection) = h2::client::handshake(socket).await.expect("HTTP/2");
     tokio::spawn(connection);
     let begin = async |is_complete| {
-        let request = Request::post(format!("http://dealer/razz.dealer.v1.{DEPOSIT}"));
+        let request = Request::post(format!("http://localhost/razz.dealer.v1.{DEPOSIT}"));
         let request = request.header("content-type", "application/proto").body(()).expect("a request");
         calls.clone().ready().await.expect("ready").send_request(request, is_complete).expect("sent")
     };

@@ -67,7 +67,7 @@ async fn connection_with_many_resets_gets_goaway_and_keeps_its_streams() {
     let long_cookie = "x".repeat(9 * 1024);
     for bad_header in [("content-length", "1"), ("cookie", &long_cookie)] {
         let db = TestDb::sqlite();
-        let serve = serve_json(&db, &[]);
+        let serve = serve_json(&db, &["--trust-callers"]);
         let mut raw = connect(&serve, DEFAULT_WINDOW).await;
         let mut watches = open_watches(&mut raw, 1).await;
 

@@ -129,7 +129,7 @@ async fn full_connection_obeys_the_maximum_age() {
 #[tokio::test]
 async fn proxy_can_use_all_advertised_streams_before_the_goaway() {
     let db = TestDb::sqlite();
-    let serve = serve_json(&db, &[]);
+    let serve = serve_json(&db, &["--trust-callers"]);
     let mut raw = connect(&serve, DEFAULT_WINDOW).await;
 
     let mut streams = Vec::new();

@@ -27,7 +27,7 @@ const TEXT: &str = "application/grpc-web-text";
 fn browser_request(serve: &ServeProcess, method: &str, origin: &str, content_type: &str) -> String {
     let mut stream = TcpStream::connect(serve.addr()).expect("serve listens");
     let request = format!(
-        "{method} /razz.dealer.v1.WalletService/GetWallet HTTP/1.1\r\nhost: dealer\r\nconnection: close\r\n\
+        "{method} /razz.dealer.v1.WalletService/GetWallet HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\
          origin: {origin}\r\naccess-control-request-method: POST\r\ncontent-type: {content_type}\r\n\
          content-length: 5\r\n\r\n\0\0\0\0\0"
     );
@@ -91,7 +91,7 @@ async fn call_over_http2(
     let (calls, connection) = h2::client::Builder::new().initial_window_size(5000).handshake(socket).await.expect("h2");
     tokio::spawn(connection);
 
-    let request = Request::post(format!("http://dealer/razz.dealer.v1.{method}")).header("origin", ORIGIN);
+    let request = Request::post(format!("http://localhost/razz.dealer.v1.{method}")).header("origin", ORIGIN);
     let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
     let mut calls = calls.ready().await.expect("a connection");
     let (response, mut body) = calls.send_request(request.body(()).expect("a request"), false).expect("sent");

@@ -167,8 +167,7 @@ impl Folder {
 
     /// Writes the first token, unless an earlier run did, and returns the expiry time of the token in the file.
     pub fn create_token(&self, config: &IdentityConfig, days: i64) -> anyhow::Result<String> {
-        let issuer = Some(config.token_issuer.clone()).filter(|issuer| !issuer.is_empty());
-        let rules = TokenRules { audience: config.token_audience.clone(), issuer };
+        let rules = TokenRules { audience: config.token_audience.clone(), issuer: config.issuer() };
         let now = self.world.now();
         let expires = Micros(now + days * 24 * 60 * 60 * MICROS_PER_SECOND);
         let caller = Caller::new("platform", vec![Role::Platform, Role::Cashier], Some(expires))?;

@@ -16,11 +16,11 @@ use self::database::{Database, DatabaseState};
 pub(super) use self::folder::CONFIG;
 use self::folder::{DECK_KEY, Folder, LOG_KEY, TOKEN, TOKEN_KEY, TOKEN_KEYS, VERIFIER_KEY};
 use self::options::Options;
-use super::{checks, process};
+use super::checks;
 use crate::cli::exit::CLEAN;
 use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;
-use crate::config::{DatabaseUrl, ServeConfig};
+use crate::config::DatabaseUrl;
 use crate::text::escape_for_terminal;
 use crate::{keyfile, os};
 
@@ -117,14 +117,11 @@ async fn set_up_room(
 
     // The file is private, because the database URL in it can contain a password.
     folder.create_file_if_missing(CONFIG, PRIVATE_MODE, &options.to_toml())?;
-    print_summary(folder, &config, &database.url, expiry.as_deref());
+    print_summary(folder, &database.url, expiry.as_deref());
     Ok(())
 }
 
-fn print_summary(folder: &Folder, config: &ServeConfig, database: &DatabaseUrl, token_expiry: Option<&str>) {
-    if !process::is_loopback(config.listen) && config.tls.tls_certificate.is_none() {
-        warn("warning: without tls-certificate and tls-key, tokens and cards cross the network unencrypted");
-    }
+fn print_summary(folder: &Folder, database: &DatabaseUrl, token_expiry: Option<&str>) {
     let variables: Vec<&str> = POSTGRES_VARIABLES.split(' ').filter(|name| std::env::var_os(name).is_some()).collect();
     if matches!(database, DatabaseUrl::Postgres(_)) && !variables.is_empty() {
         let names = variables.join(", ");

@@ -67,7 +67,7 @@ fn printed_config_merges_all_sources() {
 #[test]
 fn serve_lists_all_config_errors_before_starting() {
     // Each case has the configuration file, more arguments, and parts of the output.
-    let table: [(&str, &[&str], &[&str]); 15] = [
+    let table: [(&str, &[&str], &[&str]); 19] = [
         (
             "listen = 'x'\ncache-mib = 0\nlog-json = 'maybe'",
             &[],
@@ -89,6 +89,10 @@ fn serve_lists_all_config_errors_before_starting() {
             &["5 options", "--cache-mib", "--max-commands", "a.pem", "b.pem", "nonsense"],
         ),
         ("cache-mib =", &[], &["line 1"]),
+        ("\ncache-mib\u{a0}= 1", &[], &["line 2", "a no-break space (U+00A0)"]),
+        ("log =\u{a0}'info'", &[], &["line 1", "a no-break space (U+00A0)"]),
+        ("log = \u{201c}info\u{201d}", &[], &["line 1", "a typographic quote (U+201C)"]),
+        ("\u{200b}log = 'info'", &[], &["line 1", "an invisible character (U+200B)"]),
         // Incomplete TLS settings must be rejected, because they would leave TLS turned off.
         ("tls-certificate = 'x.pem'", &[], &["--tls-certificate also needs --tls-key"]),
         ("tls-key = 'x.pem'", &[], &["--tls-key also needs --tls-certificate"]),
@@ -136,7 +140,7 @@ fn setting_lines(printed: &str) -> Vec<&str> {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn printed_config_values_round_trip() {
-    for text in ["007", "7", "1e3", "true", "0x10", "+5", "-0", "1_000", "", "two\nlines", "a # b"] {
+    for text in ["007", "7", "1e3", "true", "0x10", "+5", "-0", "1_000", "two\nlines", "a # b"] {
         let audience = format!("--token-audience={text}");
         let issuer = format!("--token-issuer={text}");
 

@@ -1,5 +1,6 @@
 //! Error messages suggest a fix for common connection mistakes and for files of the wrong type.
 
+use std::path::Path;
 use std::process::Command;
 
 use support::command::{Process, RunOutput, ServeProcess, command, free_address};
@@ -12,7 +13,7 @@ use crate::network::certificates::Authority;
 
 /// One command for each way of calling a dealer. `health`, `console` and a `load` that plays are left out, because
 /// their options or exit codes differ.
-const CLIENT_COMMANDS: [&str; 13] = [
+pub const CLIENT_COMMANDS: [&str; 13] = [
     "tables",
     "show ID",
     "void ID --reason test",
@@ -28,37 +29,41 @@ const CLIENT_COMMANDS: [&str; 13] = [
     "load --watchers 1 --tables 1 --seconds 1",
 ];
 const LOAD: &str = "load --tables 1 --hands 1";
-const CONSOLE: &str = "console --listen 127.0.0.1:0";
+pub const CONSOLE: &str = "console --listen 127.0.0.1:0";
 const ID: &str = "0198c0de-0000-7000-8000-000000000001";
 
-struct WorkDir(TempDir);
+pub struct WorkDir(TempDir);
 
 impl WorkDir {
-    fn new() -> WorkDir {
+    pub fn new() -> WorkDir {
         WorkDir(tempfile::tempdir().expect("a folder"))
     }
 
-    fn command(&self, line: &str) -> Command {
+    pub fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub fn command(&self, line: &str) -> Command {
         let mut command = command(&line.replace("ID", ID).split_whitespace().collect::<Vec<_>>());
         command.current_dir(self.0.path());
         command
     }
 
-    fn serve(&self, options: &str) -> ServeProcess {
+    pub fn serve(&self, options: &str) -> ServeProcess {
         ServeProcess::spawn(self.command(&format!("serve --listen 127.0.0.1:0 --log-json {options}")))
     }
 
-    fn run(&self, line: &str, code: i32) -> RunOutput {
+    pub fn run(&self, line: &str, code: i32) -> RunOutput {
         let ended = Process::spawn(self.command(line)).finish(TIMEOUT);
         assert_eq!(ended.code, Some(code), "{line}: {}{}", ended.out, ended.err);
         ended
     }
 
-    fn write(&self, name: &str, text: &str) {
+    pub fn write(&self, name: &str, text: &str) {
         std::fs::write(self.0.path().join(name), text).expect("written");
     }
 
-    fn expect_hint(&self, commands: &[&str], connect: &str, code: i32, hint: &str) {
+    pub fn expect_hint(&self, commands: &[&str], connect: &str, code: i32, hint: &str) {
         for command in commands {
             let error = self.run(&format!("{command} --connect {connect}"), code).err;
             let has_debug_text = ["::", "Error(", "transport error", "{"].iter().any(|text| error.contains(text));

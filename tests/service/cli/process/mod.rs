@@ -1,9 +1,11 @@
 //! Tests of the `razz-dealer` process: its exit codes, messages, options and shutdown.
 
 mod config;
+mod empty_options;
 mod error_hints;
 mod exposure;
 mod help;
+mod plain_http;
 #[cfg(target_os = "linux")]
 mod systemd;
 

@@ -8,6 +8,7 @@ use support::test_dealer::TestDb;
 
 use super::Room;
 use crate::identity::auth_server::{issue_token, signing_key};
+use crate::identity::provider::get_server_info;
 use crate::json::{HttpClient, watch_request};
 use crate::staff::revoke;
 
@@ -49,9 +50,7 @@ async fn unreadable_request_is_logged_with_its_cause_but_without_values() {
         room.wait_for_line(line).await;
     }
 
-    let large_token = format!("Bearer {}", "SECRET".repeat(1_500));
-    let mut client = room.client_with_token(&large_token["Bearer ".len()..]).await;
-    client.tables.get_table(get_table(TABLE)).await.expect_err("too large");
+    get_server_info(&room.serve, &"SECRET".repeat(1_500)).await.expect_err("too large");
     room.wait_for_line(json!({ "message": "request refused", "peer": "127.0.0.1" })).await;
 
     assert_eq!(http2.probe("GET", "/readyz").await, 200);
