@@ -2,11 +2,23 @@
 //! separately for each hand.
 
 use std::fmt::Write;
+use std::ops::RangeInclusive;
 
 use crate::engine::{Chips, Legal};
 
 /// The maximum number of decimal places in an amount.
 const MAX_PLACES: u32 = 9;
+
+/// The maximum number of significant digits in an amount.
+const MAX_DIGITS: i32 = 15;
+
+/// A binary float that has a rounding error is printed with 15 to 17 digits, and by chance with a few less. Any other
+/// number is meant as written.
+const FLOAT_DIGITS: RangeInclusive<i32> = 12..=17;
+/// The digits of a binary float that stay correct through a long series of additions.
+const RELIABLE_FLOAT_DIGITS: i32 = 14;
+/// A rounding error is at least this many decimal places below the last place of the intended amount.
+const ERROR_DISTANCE: i32 = 3;
 
 /// The text that an error shows as the expected value when an amount is invalid.
 pub const EXPECTED_AMOUNT: &str = "an amount, such as 25 or 0.25";
@@ -25,9 +37,36 @@ impl Decimal {
         (number >= 0).then_some(Decimal { digits: number.into(), exponent: 0 })
     }
 
-    /// Reads a number such as `25`, `0.250` or `2.5e1`.
+    /// Reads a number such as `25`, `0.250` or `2.5e1`. Removes the rounding error of a binary float, so
+    /// `0.30000000000000004` is 0.3, and an emptied stack of `-2.220446049250313e-16` is 0.
     pub fn parse(text: &str) -> Option<Decimal> {
-        let text = text.strip_prefix('+').unwrap_or(text);
+        let written = Decimal::parse_unsigned(text.strip_prefix(['+', '-']).unwrap_or(text))?;
+        let amount = written.without_float_error().unwrap_or(written);
+        (amount.digits == 0 || !text.starts_with('-')).then_some(amount)
+    }
+
+    /// Returns the amount that a binary float with this value stands for. Returns `None` if the number is a valid amount
+    /// as it is, or if it is not close to one, like a third of a pot.
+    fn without_float_error(self) -> Option<Decimal> {
+        let length = i32::try_from(self.digits.checked_ilog10()?).ok()? + 1;
+        let last_place = -MAX_PLACES.cast_signed();
+        let is_too_precise = length > MAX_DIGITS || self.exponent < last_place;
+        if !is_too_precise || !FLOAT_DIGITS.contains(&length) {
+            return None;
+        }
+
+        // Expresses a power of ten as a multiple of the number's last place.
+        let power = |exponent: i32| 10_i128.checked_pow(exponent.checked_sub(self.exponent)?.try_into().ok()?);
+        let place = last_place.max(self.exponent.checked_add(length - RELIABLE_FLOAT_DIGITS)?);
+        let step = power(place)?;
+        let steps = self.digits.checked_add(step / 2)? / step;
+        let rounded = Decimal::parse_unsigned(&format!("{steps}e{place}"))?;
+
+        let error = (self.digits - steps * step).abs();
+        (error <= power(rounded.exponent.min(0) - ERROR_DISTANCE)?).then_some(rounded)
+    }
+
+    fn parse_unsigned(text: &str) -> Option<Decimal> {
         let (number, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
         let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
         if whole.is_empty() && fraction.is_empty() {

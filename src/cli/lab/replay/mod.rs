@@ -34,7 +34,8 @@ Input:
   table such as [1] for each hand. Nested and inline tables are ignored, but one that contains variant or actions is an
   error unless its name begins with an underscore.
 * Amounts have up to 15 digits, including up to 9 decimal places. The smallest place that a hand uses counts as one
-  chip. A stack of inf covers every bet, and is not compared. winnings exclude the rake and uncalled bets.
+  chip. The rounding error of a binary float is removed, so 0.30000000000000004 is 0.3. A stack of inf covers every bet,
+  and is not compared. winnings exclude the rake and uncalled bets.
 * Seats are 1 to 8. Everybody has the same ante, and the big bet is twice the small bet. A short ante is always treated
   as with ante_trimming_status = true. A bet or raise has its full size, or is the most that an opponent can call.
 * Up cards must be known. Hole cards can be ?? if the player folds, mucks or shows them later.

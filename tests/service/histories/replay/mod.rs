@@ -3,6 +3,7 @@
 
 mod exports;
 mod files;
+mod floats;
 mod invalid;
 mod limits;
 pub mod run;
