@@ -15,7 +15,7 @@ use crate::cli::args::currencies::CurrenciesInUse;
 use crate::cli::args::database::Mode;
 use crate::cli::args::{parse_currency, parse_player, parse_table};
 use crate::cli::exit::{CLEAN, UNUSABLE};
-use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
+use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;
 use crate::client::{self, Address};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
@@ -52,7 +52,7 @@ Cards that the viewer may not see are written as `??`. The database's deck keys 
 tables with `open_decks`.
 
 The time options accept the same formats as those of `hands` (see `razz-dealer report --help`), but are in UTC unless
-you add --time-zone.
+you add --time-zone. On a machine that is not on UTC, --day requires --time-zone.
 
 The output can also be a pipe or a device. A file is written as .razz-dealer-*.part in the same folder, and renamed when
 it is complete, so an interrupted export leaves no file. Only a crash or SIGKILL leaves a partial file, which you can
@@ -81,7 +81,7 @@ pub struct ExportArgs {
     pub format: Format,
     /// The file to write, or `-` for standard output. For PHH with --database, this can also be an existing folder,
     /// which gets one `.phh` file for each hand. Use the extension `.phhs` for a PHH file with several hands. Existing
-    /// files are not overwritten.
+    /// files are not overwritten. Only their owner can read the new files.
     #[arg(long, value_name = "PATH")]
     pub out: PathBuf,
     /// Export only hands that this player was dealt into.
@@ -128,10 +128,9 @@ impl ExportArgs {
     }
 
     fn open_output(&self) -> anyhow::Result<Output> {
-        // Make the files private if they show a player's hidden cards.
-        let mode = if self.as_player.is_some() { PRIVATE_MODE } else { DEFAULT_MODE };
+        // Every export is personal data, and a player's token adds her hidden cards even without `--as-player`.
         if self.is_folder() {
-            return Ok(Output::Folder { path: self.out.clone(), mode, drafts: Vec::new() });
+            return Ok(Output::Folder { path: self.out.clone(), mode: PRIVATE_MODE, drafts: Vec::new() });
         }
         let is_single = self.out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("phh"));
         let is_stream = self.out.metadata().is_ok_and(|found| !found.is_file());
@@ -140,7 +139,7 @@ impl ExportArgs {
             "{}: a .phh file holds only one hand; export to a .phhs file or an existing folder instead",
             self.out.display()
         );
-        Output::open(&self.out, mode)
+        Output::open(&self.out, PRIVATE_MODE)
     }
 }
 

@@ -1,13 +1,13 @@
 //! Resolves the time range of an export. Unlike the list commands, `export` defaults to UTC, because existing scripts
 //! rely on that.
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use jiff::Timestamp;
-use jiff::tz::TimeZone;
+use jiff::tz::{Offset, TimeZone};
 
 use super::ExportArgs;
-use crate::cli::args::times::{Day, Period, Time, now_in};
+use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::zone;
 use crate::cli::output::advise;
 use crate::engine::Micros;
@@ -26,10 +26,10 @@ impl Options {
     /// Applies `--day` and `--time-zone`.
     pub fn resolve(self) -> anyhow::Result<ExportArgs> {
         let Options { args, from, until, day, zone } = self;
-        let is_relative = |time| matches!(time, Some(Time::StartOf(Day::Today | Day::Yesterday)));
-        if zone.is_none() && (day.is_some() || is_relative(from) || is_relative(until)) {
-            advise("times and days are in UTC: --time-zone selects another zone");
+        if zone.is_none() {
+            check_default_zone(day, [from, until])?;
         }
+
         let now = now_in(zone.unwrap_or(TimeZone::UTC))?;
         let resolve = |time: Option<Time>| time.map(|time| time.resolve(&now)).transpose();
         let (from, until) = match day {
@@ -38,6 +38,28 @@ impl Options {
         };
         Ok(ExportArgs { from: from.map(to_micros).or(args.from), until: until.map(to_micros).or(args.until), ..args })
     }
+}
+
+/// Rejects a `--day` that the list commands would read as another period. `--from` and `--until` only get advice,
+/// because the manual's monthly export relies on their dates being in UTC on any machine.
+fn check_default_zone(day: Option<Time>, bounds: [Option<Time>; 2]) -> anyhow::Result<()> {
+    if day.is_some() {
+        let now = now_in(zone::system_zone())?;
+        let (local, at) = (now.time_zone(), now.timestamp());
+        // A zone such as London's does not count as UTC in winter either, or a nightly job would first fail in spring.
+        let is_utc = local.to_offset(at) == Offset::UTC && local.following(at).next().is_none();
+        let name = zone::name(local);
+        ensure!(
+            is_utc,
+            "--day is ambiguous, because this machine is not on UTC: add --time-zone {name} for the day that `hands` \
+             and `report` use, or --time-zone UTC"
+        );
+    }
+
+    if bounds.iter().any(|time| matches!(time, Some(Time::StartOf(_) | Time::Local(_)))) {
+        advise("times and days are in UTC: --time-zone selects another zone");
+    }
+    Ok(())
 }
 
 fn to_micros(time: Timestamp) -> Micros {
@@ -66,7 +88,7 @@ impl Args for Options {
         ExportArgs::augment_args(command)
             .arg(
                 day.conflicts_with_all(["from", "until"])
-                    .help("Export only hands that began on this day, e.g. yesterday"),
+                    .help("Export only hands that began on this day, e.g. yesterday. Needs --time-zone unless the machine is on UTC"),
             )
             .arg(zone.help("The time zone of --from, --until and --day. Defaults to UTC. Exported times are unchanged"))
     }

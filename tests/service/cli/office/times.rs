@@ -1,5 +1,6 @@
 //! Tests of how commands parse times, days and time zones.
 
+use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
 use super::{OfficeCli, assert_contains, run_expecting};
@@ -72,5 +73,30 @@ async fn system_time_zone_is_used_and_displayed() {
         let ended = run_expecting(command, 0);
         assert_contains(&ended.out, &[zone]);
         assert_eq!(ended.err.contains("--time-zone"), warns, "{variable}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn export_of_a_day_needs_a_time_zone_unless_the_machine_is_on_utc() {
+    let db = TestDb::sqlite();
+    let server = TestServer::with_store(db.store().await).await;
+    let office = OfficeCli(server.address());
+    let cases = [
+        ("Asia/Tokyo", "--day 2027-01-31", 2),
+        ("Europe/London", "--day 2027-01-31", 2),
+        ("Etc/GMT+5", "--day yesterday", 2),
+        ("Asia/Tokyo", "--day 2027-01-31 --time-zone UTC", 0),
+        ("Asia/Tokyo", "--from 2027-01-31", 0),
+        ("Etc/UTC", "--day 2027-01-31", 0),
+        ("Atlantic/Reykjavik", "--day 2027-01-31", 0),
+        ("", "--day yesterday", 0),
+    ];
+
+    for (zone, period, code) in cases {
+        let mut command = office.command(&format!("export --format csv --out - {period}"));
+        command.env("TZ", zone);
+        let ended = run_expecting(command, code);
+
+        assert_eq!(ended.err.contains(&format!("add --time-zone {zone}")), code == 2, "{zone}: {}", ended.err);
     }
 }

@@ -5,6 +5,8 @@ mod damaged;
 mod escaping;
 mod interrupted;
 pub mod long_hands;
+#[cfg(unix)]
+mod modes;
 mod names;
 mod trackers;
 mod voided;
