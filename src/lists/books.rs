@@ -40,6 +40,17 @@ pub(crate) const BOOKS: &[Column<pb::BooksRow>] = &[
     visible_column("closing_in_house_wallet", "House", |row| Integer(row.closing.unwrap_or_default().in_house_wallet)),
 ];
 
+pub(crate) const CURRENT_BOOKS: &[Column<pb::CurrencyBooks>] = &[
+    visible_column("currency", "Currency", |books| Currency(books.currency.clone())),
+    visible_column("deposits", "Deposits", |books| Integer(books.deposits)),
+    visible_column("withdrawals", "Withdrawals", |books| Integer(books.withdrawals)),
+    visible_column("in_wallets", "In wallets", |books| Integer(books.in_wallets)),
+    visible_column("at_seats", "At seats", |books| Integer(books.at_seats)),
+    visible_column("uncollected_rake", "Uncollected", |books| Integer(books.uncollected_rake)),
+    visible_column("in_house_wallet", "House", |books| Integer(books.in_house_wallet)),
+    visible_column("difference", "Difference", |books| Integer(books.difference)),
+];
+
 pub(crate) const STATEMENT: &[Column<pb::StatementRow>] = &[
     export_column("player_id", |row| Cell::text(&row.player_id)),
     export_column("currency", |row| Currency(row.currency.clone())),

@@ -37,7 +37,7 @@ pub(crate) const fn export_column<R>(key: &'static str, cell: fn(&R) -> Cell) ->
 pub(crate) enum Cell {
     Absent,
     Text(String),
-    /// A text for CSV and JSON, and a more specific label that replaces it in human-readable output.
+    /// A text for JSON, and a more specific label that replaces it in the other formats.
     Labelled(String, &'static str),
     Boolean(bool),
     Integer(i64),
@@ -74,13 +74,14 @@ impl Cell {
     }
 
     pub fn to_csv(&self, zone: &TimeZone, names: &BTreeMap<String, String>) -> String {
-        if let Cell::Ids(ids) = self {
-            return escape_csv(&ids.join(" "));
-        }
-        match self.to_json(zone, names) {
-            Value::Null => String::new(),
-            Value::String(text) => escape_csv(&text),
-            number => number.to_string(),
+        match self {
+            Cell::Ids(ids) => escape_csv(&ids.join(" ")),
+            Cell::Labelled(_, label) => escape_csv(label),
+            _ => match self.to_json(zone, names) {
+                Value::Null => String::new(),
+                Value::String(text) => escape_csv(&text),
+                number => number.to_string(),
+            },
         }
     }
 }

@@ -4,7 +4,7 @@ use jiff::tz::TimeZone;
 use uuid::Uuid;
 
 use super::names::TableNames;
-use super::options::{CurrencyArgs, Format, ListArgs, PeriodArgs};
+use super::options::{Format, ListArgs, ListCurrencyArgs, PeriodArgs};
 use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::{parse_player, zone};
@@ -20,10 +20,7 @@ struct FilterArgs {
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     player: Option<PlayerId>,
     #[command(flatten)]
-    currency: CurrencyArgs,
-    /// Include all currencies.
-    #[arg(long, conflicts_with = "currency")]
-    all_currencies: bool,
+    currency: ListCurrencyArgs,
 }
 
 impl FilterArgs {
@@ -31,26 +28,26 @@ impl FilterArgs {
         self.player.as_ref().map(ToString::to_string).unwrap_or_default()
     }
 
-    /// Returns the selected currency, or `None` for all currencies.
-    fn selected_currency(&self) -> Option<&str> {
-        (!self.all_currencies).then(|| self.currency.name())
+    /// Returns the currency to list, or `None` for all currencies.
+    fn selected_currency(&self, list: &ListArgs) -> Option<&str> {
+        self.currency.select(list.format(), self.player.is_some())
     }
 
-    fn wallets_request(&self) -> pb::ListWalletsRequest {
+    fn wallets_request(&self, currency: Option<&str>) -> pb::ListWalletsRequest {
         pb::ListWalletsRequest {
             player_id: self.player_id(),
-            currency: self.currency.name().to_owned(),
-            all_currencies: self.all_currencies,
+            currency: currency.unwrap_or_default().to_owned(),
+            all_currencies: currency.is_none(),
             ..Default::default()
         }
     }
 
     fn list_layout(&self, noun: &str, currency: Option<&str>) -> ListLayout {
-        let layout = match &self.player {
-            Some(player) => ListLayout::new(&format!("{noun} of {player}"), currency).with_player_hints(&[player]),
-            None => ListLayout::new(noun, currency),
-        };
-        layout.with_currency_option(&self.currency)
+        let layout = |subject: &str| ListLayout::new(subject, currency).with_currency_chosen(self.currency.is_given());
+        match &self.player {
+            Some(player) => layout(&format!("{noun} of {player}")).with_player_hints(&[player]),
+            None => layout(noun),
+        }
     }
 }
 
@@ -97,29 +94,30 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
+    let currency = filter.selected_currency(&args.list);
     let request = pb::ListTablesRequest {
         player_id: filter.player_id(),
         include_closed: args.include_closed,
-        currency: filter.currency.name().to_owned(),
-        all_currencies: filter.all_currencies,
+        currency: currency.unwrap_or_default().to_owned(),
+        all_currencies: currency.is_none(),
         ..Default::default()
     };
     let checked_row = |mut table: pb::TableSummary| {
         let settings = table.settings.take().unwrap_or_default();
-        service.check_currency(filter.currency.name(), &settings.currency).map(|()| (settings, table))
+        service.check_currency(currency, &settings.currency).map(|()| (settings, table))
     };
     if filter.player.is_some() && !args.include_closed {
         warn_of_closed_seats(&service, request.clone()).await?;
     }
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
-    let mut layout = filter.list_layout("Tables", filter.selected_currency());
+    let mut layout = filter.list_layout("Tables", currency);
     if let Some(player) = &filter.player
         && pages.is_empty()
-        && has_wallet(&service, filter).await
+        && has_wallet(&service, filter.wallets_request(currency)).await
     {
         let tables = if args.include_closed { "any table" } else { "an open table" };
-        let scope = if filter.all_currencies { "" } else { " in this currency: --all-currencies includes the others" };
+        let scope = if currency.is_none() { "" } else { " in this currency" };
         advise(&format!("{player} has a wallet, but no seat at {tables}{scope}"));
         layout = layout.without_hints();
     }
@@ -128,8 +126,8 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
 
 /// Whether the player is known to have a wallet, which rules out a typo. A failed call must not fail the command,
 /// because the answer only selects a hint.
-async fn has_wallet(service: &Service, filter: &FilterArgs) -> bool {
-    service.call(filter.wallets_request()).await.is_ok_and(|response| !response.wallets.is_empty())
+async fn has_wallet(service: &Service, request: pb::ListWalletsRequest) -> bool {
+    service.call(request).await.is_ok_and(|response| !response.wallets.is_empty())
 }
 
 /// Warns if the list of a player's open tables leaves out one of their seats.
@@ -170,7 +168,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let service = args.service.connect().await?;
 
     // With `--table` but no `--currency`, the table may be in any currency.
-    let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
+    let currency = filter.selected_currency(&args.list).filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
 
     let [start_time, end_time] = period.bounds();
@@ -179,11 +177,10 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
         table_id,
         start_time,
         end_time,
-        currency: filter.currency.name().to_owned(),
-        all_currencies: filter.all_currencies,
+        currency: currency.unwrap_or_default().to_owned(),
+        all_currencies: currency.is_none(),
     };
-    let checked_row =
-        |hand: pb::HandSummary| service.check_currency(filter.currency.name(), &hand.currency).map(|()| hand);
+    let checked_row = |hand: pb::HandSummary| service.check_currency(currency, &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
 
@@ -207,11 +204,9 @@ pub(in crate::cli) struct WalletsArgs {
 pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
     let filter = &args.filter;
     let service = args.service.connect().await?;
-    let (_, pages) = service.list(filter.wallets_request(), args.list.limit()).await?;
-    filter
-        .list_layout("Wallets", filter.selected_currency())
-        .print(args.list.format(), records::WALLETS, pages, Ok)
-        .await
+    let currency = filter.selected_currency(&args.list);
+    let (_, pages) = service.list(filter.wallets_request(currency), args.list.limit()).await?;
+    filter.list_layout("Wallets", currency).print(args.list.format(), records::WALLETS, pages, Ok).await
 }
 
 /// Options of `transfers`.
@@ -240,7 +235,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
-    let currency = filter.selected_currency().filter(|name| args.table.is_none() || !name.is_empty());
+    let currency = filter.selected_currency(&args.list).filter(|name| args.table.is_none() || !name.is_empty());
     let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
 
     let [start_time, end_time] = period.bounds();
@@ -249,11 +244,11 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
         table_id,
         start_time,
         end_time,
-        currency: filter.currency.name().to_owned(),
-        all_currencies: filter.all_currencies,
+        currency: currency.unwrap_or_default().to_owned(),
+        all_currencies: currency.is_none(),
         ..Default::default()
     };
-    let row = |row: pb::Transfer| service.check_currency(filter.currency.name(), &row.currency).map(|()| row);
+    let row = |row: pb::Transfer| service.check_currency(currency, &row.currency).map(|()| row);
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
     let layout = filter.list_layout("Transfers", currency).with_period(&period).with_table_names(names);
@@ -269,10 +264,7 @@ pub(in crate::cli) struct PaymentsArgs {
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     caller: Option<String>,
     #[command(flatten)]
-    currency: CurrencyArgs,
-    /// Include all currencies.
-    #[arg(long, conflicts_with = "currency")]
-    all_currencies: bool,
+    currency: ListCurrencyArgs,
     #[command(flatten)]
     period: PeriodArgs,
     #[command(flatten)]
@@ -286,27 +278,30 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
     let period = args.period.resolve(args.list.format())?;
     let service = args.service.connect().await?;
 
+    let currency = args.currency.select(args.list.format(), args.caller.is_some());
     let [start_time, end_time] = period.bounds();
     let request = pb::ListPaymentsRequest {
         start_time,
         end_time,
-        currency: args.currency.name().to_owned(),
-        all_currencies: args.all_currencies,
+        currency: currency.unwrap_or_default().to_owned(),
+        all_currencies: currency.is_none(),
         caller_name: args.caller.clone().unwrap_or_default(),
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
-    let currency = (!args.all_currencies).then(|| args.currency.name());
     let mut layout = match &args.caller {
         Some(caller) => ListLayout::new(&format!("Payments by {caller}"), currency)
             .with_hint("the spelling of the caller's name (case matters)"),
         None => ListLayout::new("Payments", currency),
     };
-    if !args.all_currencies {
+    if args.period.is_limited() {
+        layout = layout.with_hint("the period");
+    }
+    if currency.is_some() {
         layout = layout.with_hint("the other currencies, with --all-currencies");
     }
-    let layout = layout.with_currency_option(&args.currency).with_period(&period);
+    let layout = layout.with_currency_chosen(args.currency.is_given()).with_period(&period);
     layout.print(args.list.format(), books::PAYMENTS, pages, Ok).await
 }
 

@@ -77,10 +77,7 @@ impl TableNames {
         let name = escape_for_terminal(name);
         match ids[..] {
             [id] => Ok(id.to_owned()),
-            [] => bail!(
-                "no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and IDs. \
-                 Add --all-currencies to include tournament tables and other currencies"
-            ),
+            [] => bail!("no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and IDs"),
             _ => bail!("{} tables are named \"{name}\". Specify one by its ID:\n{}", ids.len(), ids.join("\n")),
         }
     }

@@ -75,6 +75,32 @@ impl CurrencyArgs {
     }
 }
 
+/// The currency options of a list.
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct ListCurrencyArgs {
+    /// List only this currency. `--currency=` selects the default one. Without this option, text output and the list of
+    /// one player or caller cover all currencies, and other CSV and JSON output covers the default one.
+    #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
+    currency: Option<Currency>,
+    /// Include all currencies.
+    #[arg(long, conflicts_with = "currency")]
+    all_currencies: bool,
+}
+
+impl ListCurrencyArgs {
+    /// Returns the name of the currency to list, or `None` for all currencies. Scripts pay from the CSV and JSON of a
+    /// whole room, so those must not mix currencies unless the user asks.
+    pub fn select(&self, format: Format, is_about_one_person: bool) -> Option<&str> {
+        let covers_all = self.all_currencies || is_about_one_person || format == Format::Text;
+        self.currency.as_ref().map(Currency::as_str).or((!covers_all).then_some(""))
+    }
+
+    /// Whether the user chose a currency, which may be the default one.
+    pub const fn is_given(&self) -> bool {
+        self.currency.is_some()
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Format {
     Text,

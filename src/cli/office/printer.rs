@@ -2,18 +2,19 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::empty_result::explain_empty_result;
 use super::names::TableNames;
-use super::options::{CurrencyArgs, Format};
+use super::options::Format;
 use super::service::{ListCall, Pages, Service};
 use crate::cli::args::times::{Period, format_local_time};
 use crate::cli::args::zone;
-use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{advise, warn, write};
 use crate::engine::PlayerId;
 use crate::lists::{Cell, Column, csv_line};
+use crate::pb;
 use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_rtl};
 
 /// Everything that is printed around the rows of a list, such as its title and totals.
@@ -36,6 +37,8 @@ pub(super) struct ListLayout {
     hints: Vec<&'static str>,
     /// How to read the rows. It follows them in text output, and is advice with CSV and JSON.
     note: Option<&'static str>,
+    /// The entries of the signed log that a report includes and lacks.
+    coverage: pb::ReportCoverage,
 }
 
 impl ListLayout {
@@ -58,14 +61,46 @@ impl ListLayout {
             fields,
             hints,
             note: None,
+            coverage: pb::ReportCoverage::default(),
             totals: Vec::new(),
             zone: TimeZone::UTC,
             names: TableNames::default(),
         }
     }
 
-    pub fn with_currency_option(self, option: &CurrencyArgs) -> ListLayout {
-        ListLayout { is_currency_chosen: option.is_given(), ..self }
+    /// Creates the layout of a report, and warns if the report is incomplete. The title then says "(incomplete)" too,
+    /// because the warning is lost when the report is saved to a file.
+    pub fn for_report(subject: &str, currency: &str, coverage: pb::ReportCoverage) -> ListLayout {
+        let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage;
+        let gaps = [
+            (pending_count, "are not counted yet", "Try again later"),
+            (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`, repair them, then run `report rebuild`"),
+        ];
+        let mut mark = "";
+        for (count, why, advice) in gaps.into_iter().filter(|(count, ..)| *count > 0) {
+            warn(&format!("the report is incomplete. Entries of the log that {why}: {count}. {advice}"));
+            mark = " (incomplete)";
+        }
+
+        let counts =
+            json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
+        let layout = ListLayout::new(&format!("{subject}{mark}"), Some(currency));
+        ListLayout { coverage, ..layout }.with_json_field("coverage", counts)
+    }
+
+    /// Returns the exit code of a report, which fails if the report is incomplete.
+    pub const fn exit_code(&self) -> u8 {
+        if self.coverage.unreadable_count > 0 {
+            UNUSABLE
+        } else if self.coverage.pending_count > 0 {
+            UNAVAILABLE
+        } else {
+            CLEAN
+        }
+    }
+
+    pub fn with_currency_chosen(self, is_currency_chosen: bool) -> ListLayout {
+        ListLayout { is_currency_chosen, ..self }
     }
 
     pub fn with_period(self, period: &Period) -> ListLayout {
@@ -102,7 +137,7 @@ impl ListLayout {
     pub fn with_player_hints(mut self, players: &[&PlayerId]) -> ListLayout {
         self.players = players.iter().map(ToString::to_string).collect();
         self.hints.insert(0, "the spelling of each player's ID (case matters)");
-        if self.currency.as_deref() == Some("") {
+        if self.currency.as_deref() == Some("") && !self.is_currency_chosen {
             self.hints.push("the currency (without --currency, only the default currency is included)");
         }
         self
@@ -137,6 +172,15 @@ impl ListLayout {
         let blocks = [vec![self.title.clone()], lines, align_rows(&self.totals, &self.zone, &self.names)];
         let escape = |block: &Vec<String>| block.iter().map(|line| escape_line(line)).collect::<Vec<_>>().join("\n");
         say!("{}", blocks.iter().filter(|block| !block.is_empty()).map(escape).collect::<Vec<_>>().join("\n\n"));
+    }
+
+    /// Prints rows that are already in memory.
+    pub fn print_rows_as_text<R>(self, columns: &[Column<R>], rows: &[R]) {
+        let mut printer = Printer::new(self, Format::Text, columns);
+        for row in rows {
+            printer.add(row);
+        }
+        printer.finish(false);
     }
 
     /// Prints output that has totals but no rows. In CSV, the totals form a single row.
@@ -191,7 +235,7 @@ impl ListLayout {
         while let Some(page) = pages.next().await? {
             rows(page)?.iter().for_each(|row| printer.add(row));
             if !printer.flush() {
-                return Ok(CLEAN);
+                return Ok(report_omissions(&printer.layout, &pages));
             }
         }
 
@@ -204,11 +248,16 @@ impl ListLayout {
         }
         printer.layout.warn_if_csv_omits_currencies(format, pages.service, !printer.is_empty).await;
         warn_if_truncated(&pages);
-        for id in &pages.damaged {
-            warn(&format!("{id} is omitted because it cannot be read: run `razz-dealer reconcile` for details"));
-        }
-        Ok(if pages.damaged.is_empty() { CLEAN } else { FINDING })
+        Ok(report_omissions(&printer.layout, &pages))
     }
+}
+
+/// Names the rows that could not be read, and returns the exit code of the list.
+fn report_omissions<L: ListCall>(layout: &ListLayout, pages: &Pages<'_, L>) -> u8 {
+    for id in &pages.damaged {
+        warn(&format!("{id} is omitted because it cannot be read: run `razz-dealer reconcile` for details"));
+    }
+    if pages.damaged.is_empty() { layout.exit_code() } else { UNUSABLE }
 }
 
 /// Prints a warning if the limit truncated the list.
@@ -272,11 +321,25 @@ impl<'a, R> Printer<'a, R> {
         write(format_args!("{}", std::mem::take(&mut self.buffer)))
     }
 
+    /// Removes the currency column from text output if no row has a named currency.
+    fn hide_default_currency(&mut self) {
+        let Some(column) = self.columns.iter().position(|column| column.key == "currency") else { return };
+        let is_named = |row: &Vec<Cell>| matches!(&row[column], Cell::Currency(name) if !name.is_empty());
+        if !self.table.iter().any(is_named) {
+            for row in &mut self.table {
+                row.remove(column);
+            }
+        }
+    }
+
     fn finish(&mut self, has_more: bool) {
         self.flush();
         match self.format {
             Format::Text if self.is_empty => self.layout.print_text(vec!["Nothing was found.".to_owned()]),
-            Format::Text => self.layout.print_text(align_rows(&self.table, &self.layout.zone, &self.layout.names)),
+            Format::Text => {
+                self.hide_default_currency();
+                self.layout.print_text(align_rows(&self.table, &self.layout.zone, &self.layout.names));
+            }
             Format::Csv => {}
             Format::Json => say!("\n],\"has_more\":{has_more}}}"),
         }

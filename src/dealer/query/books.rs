@@ -1,5 +1,6 @@
 //! Serves the reports that sum transfers: the books, statements and balances.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
@@ -7,7 +8,7 @@ use jiff::tz::TimeZone;
 use super::reports::{ReportQuery, WithCoverage};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::engine::{Currency, Micros, PlayerId};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::reports::{BalancesReport, PeriodBooks, ReadTime, Snapshot};
 use crate::store::CallReads;
 use crate::store::reports::Books;
@@ -28,10 +29,10 @@ pub(crate) struct BalancesPage {
 }
 
 impl Dealer {
-    pub(crate) async fn books(&self, currency: &Currency) -> Result<Books, DealerError> {
+    pub(crate) async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, DealerError> {
         let _books_permit = self.state.permits.acquire_books().await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok(self.reports.store()?.books(currency).await?)
+        Ok(self.reports.store()?.books(currencies).await?)
     }
 
     /// Returns the books of the room, or the statement of `player`. With `zone`, they have a row for each day.

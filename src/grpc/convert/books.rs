@@ -1,15 +1,22 @@
 //! Builds the responses for the books and for statements.
 
+use std::collections::BTreeMap;
+
 use super::fields::{BadRequest, invalid_field};
 use super::ids::parse_player_id;
+use super::pages::parse_currencies;
 use super::reports::{coverage_to_proto, encode_page_token};
 use super::tables::timestamp;
 use crate::dealer::ReportQuery;
-use crate::engine::{Currency, PlayerId};
+use crate::engine::{Currencies, Currency, PlayerId};
 use crate::ledger::HOUSE;
 use crate::pb;
 use crate::reports::{Balances, BooksRow, Coverage, Finality, PeriodBooks};
 use crate::store::reports::{Books, saturating_i64};
+
+/// Each tournament has its own currency, so this limit keeps a response below gRPC's default maximum of 4 MiB.
+/// `report_service.proto` documents it.
+const MAX_OTHER_CURRENCIES: usize = 10_000;
 
 pub fn parse_statement_player(id: &str) -> Result<PlayerId, BadRequest> {
     if id == HOUSE {
@@ -18,8 +25,35 @@ pub fn parse_statement_player(id: &str) -> Result<PlayerId, BadRequest> {
     parse_player_id("player_id", id)
 }
 
-pub fn books_response(books: &Books) -> pb::GetBooksResponse {
+pub fn parse_books_request(request: &pb::GetBooksRequest) -> Result<Currencies, BadRequest> {
+    parse_currencies("", &request.currency, request.all_currencies)
+}
+
+pub fn books_response(currencies: &Currencies, mut books: BTreeMap<String, Books>) -> pb::GetBooksResponse {
+    let selected = currencies.single_currency().map_or("", Currency::as_str);
+    let first = currency_books(selected, &books.remove(selected).unwrap_or_default());
+
+    let mut others: Vec<_> = books.iter().map(|(currency, books)| currency_books(currency, books)).collect();
+    let currency_count = if *currencies == Currencies::All { others.len() + 1 } else { 0 };
+    others.sort_by_key(|books| books.difference == 0);
+    others.truncate(MAX_OTHER_CURRENCIES);
+
     pb::GetBooksResponse {
+        deposits: first.deposits,
+        withdrawals: first.withdrawals,
+        in_wallets: first.in_wallets,
+        at_seats: first.at_seats,
+        uncollected_rake: first.uncollected_rake,
+        in_house_wallet: first.in_house_wallet,
+        difference: first.difference,
+        other_currencies: others,
+        currency_count: currency_count.try_into().unwrap_or(i64::MAX),
+    }
+}
+
+fn currency_books(currency: &str, books: &Books) -> pb::CurrencyBooks {
+    pb::CurrencyBooks {
+        currency: currency.to_owned(),
         deposits: saturating_i64(books.deposits),
         withdrawals: saturating_i64(books.withdrawals),
         in_wallets: saturating_i64(books.in_wallets),

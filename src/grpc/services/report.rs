@@ -92,8 +92,8 @@ impl ReportService for ReportApi {
 
     async fn get_books(&self, request: Request<pb::GetBooksRequest>) -> Result<Response<pb::GetBooksResponse>, Status> {
         let (_, request) = access::authorise(request)?;
-        let currency = convert::parse_currency("currency", &request.currency)?;
-        Ok(Response::new(books::books_response(&self.0.books(&currency).await?)))
+        let currencies = books::parse_books_request(&request)?;
+        Ok(Response::new(books::books_response(&currencies, self.0.books(&currencies).await?)))
     }
 
     async fn get_period_books(

@@ -10,7 +10,7 @@ use std::ops::Range;
 use async_trait::async_trait;
 
 use super::StoreError;
-use crate::engine::{Currency, Micros, PlayerId};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::{HandId, Seq, TableId};
 pub use slice::{Selection, Slice};
@@ -155,7 +155,7 @@ pub struct Batch {
 pub type TableRange = (TableId, Range<Seq>);
 
 /// A snapshot of the chip totals of one currency.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Books {
     /// The sum of all deposits.
     pub deposits: i128,
@@ -278,8 +278,9 @@ pub trait ReportStore: Send + Sync {
     /// Lists the tables that have uncollected rake, with the amounts.
     async fn uncollected_rake(&self, currency: &Currency) -> Result<Vec<(TableId, i64)>, StoreError>;
 
-    /// Computes the books directly from the wallets and tables.
-    async fn books(&self, currency: &Currency) -> Result<Books, StoreError>;
+    /// Computes the books directly from the wallets and tables, in one scan. The keys are the names of the currencies
+    /// that have a wallet, a payment or a table.
+    async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError>;
 
     /// Sums the stored transfers.
     async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError>;

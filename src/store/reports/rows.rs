@@ -1,5 +1,7 @@
 //! The report queries that both stores share, and the decoding of their rows.
 
+use std::collections::BTreeMap;
+
 use super::{Books, Counterpart, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums, TransferSum, WalletSum};
 use crate::engine::Micros;
 use crate::evidence::{Head, TreeHash};
@@ -71,16 +73,22 @@ pub fn decode_seats(rows: Vec<SeatColumns>) -> Result<Vec<SeatRow>, StoreError> 
         .collect()
 }
 
-pub fn decode_books(rows: &[(String, i64, i64)]) -> Books {
-    let sum = |name: &str| rows.iter().find(|row| row.0 == name).map_or(0, |row| combine_split_sum(row.1, row.2));
-    Books {
-        deposits: sum("deposits"),
-        withdrawals: sum("withdrawals"),
-        in_wallets: sum("wallets"),
-        in_house_wallet: sum("house"),
-        at_seats: sum("seats"),
-        uncollected_rake: sum("rake"),
+/// Decodes rows that have a currency, the name of a figure, and its split sum.
+pub fn decode_books(rows: Vec<(String, String, i64, i64)>) -> BTreeMap<String, Books> {
+    let mut by_currency = BTreeMap::<String, Books>::new();
+    for (currency, name, high, low) in rows {
+        let books = by_currency.entry(currency).or_default();
+        let figure = match name.as_str() {
+            "deposits" => &mut books.deposits,
+            "withdrawals" => &mut books.withdrawals,
+            "wallets" => &mut books.in_wallets,
+            "house" => &mut books.in_house_wallet,
+            "seats" => &mut books.at_seats,
+            _ => &mut books.uncollected_rake,
+        };
+        *figure = combine_split_sum(high, low);
     }
+    by_currency
 }
 
 pub fn decode_transfer_sum((start, is_seat, is_house, high, low): TransferSumColumns) -> TransferSum {

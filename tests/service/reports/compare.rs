@@ -63,7 +63,8 @@ pub async fn check_all_reports(client: &mut Client) {
             check_sessions(client, &expected, &player(number)).await;
         }
 
-        let books = client.reports.get_books(pb::GetBooksRequest { currency: currency.into() }).await;
+        let request = pb::GetBooksRequest { currency: currency.into(), ..Default::default() };
+        let books = client.reports.get_books(request).await;
         assert_eq!(books.expect("the books").into_inner(), expected.books());
         let search = pb::ListSuspiciousPairsRequest { currency: currency.into(), ..Default::default() };
         let found = client.reports.list_suspicious_pairs(search).await.expect("a list").into_inner();

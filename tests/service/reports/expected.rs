@@ -241,6 +241,7 @@ impl Expected {
             uncollected_rake: rake - total_of(TransferType::Rake),
             in_house_wallet: self.sum_transfers(|it| it.player_id == "house"),
             difference: 0,
+            ..Default::default()
         }
     }
 }

@@ -3,7 +3,7 @@
 use anyhow::Context;
 
 use super::finality::{check_finality, page_check};
-use super::scope::{SCAN_TIMEOUT, check_coverage};
+use super::scope::SCAN_TIMEOUT;
 use crate::cli::args::times::{Time, now_in};
 use crate::cli::office::options::{CurrencyArgs, ListArgs, ZoneArgs};
 use crate::cli::office::printer::ListLayout;
@@ -42,14 +42,12 @@ pub(super) async fn report_balances(args: &BalancesArgs) -> anyhow::Result<u8> {
 
     let total = report.total.unwrap_or_default();
     let provisional = check_finality(total.provisional, total.standby_behind);
-    let (incomplete, coverage) = check_coverage(report.coverage);
 
-    ListLayout::new(&format!("Balances{provisional}{incomplete}"), Some(args.currency.name()))
-        .with_currency_option(&args.currency)
+    ListLayout::for_report(&format!("Balances{provisional}"), args.currency.name(), report.coverage.unwrap_or_default())
+        .with_currency_chosen(args.currency.is_given())
         .with_time(at, zone)
         .with_hint("the time (a day means its start)")
         .with_note(Some(books::OWED_NOTE))
-        .with_json_field("coverage", coverage)
         .with_json_field("provisional", total.provisional)
         .with_total("in_wallets", "In wallets", total.in_wallet)
         .with_total("at_seats", "At seats and in pots", total.at_seats)

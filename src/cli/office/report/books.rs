@@ -1,14 +1,13 @@
-//! `razz-dealer report books` and `report statement`.
+//! `razz-dealer report books` for a period, and `report statement`.
 
+use super::current_books;
 use super::finality::{check_finality, page_check};
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::args::{parse_player, zone};
-use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
-use crate::cli::office::printer::{ListLayout, format_thousands};
+use crate::cli::office::printer::ListLayout;
 use crate::cli::office::service::{ListCall, Pages};
-use crate::cli::output::warn;
 use crate::engine::PlayerId;
 use crate::lists::{Column, books};
 use crate::pb;
@@ -50,7 +49,7 @@ impl BooksArgs {
         // In text, a single row would only repeat the totals.
         if format == Format::Text && self.by.is_none() {
             layout.print_totals(format, pages.service).await;
-            return Ok(CLEAN);
+            return Ok(layout.exit_code());
         }
         layout.print(format, columns, pages, check_page).await
     }
@@ -59,7 +58,7 @@ impl BooksArgs {
 pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     let scope = &args.scope;
     if args.by.is_none() && !scope.period.is_limited() {
-        return report_current_books(scope).await;
+        return current_books::run(scope).await;
     }
 
     let period = scope.period()?;
@@ -148,39 +147,4 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
         .with_total("closing_in_wallets", "  in the wallet", closing.in_wallets)
         .with_total("closing_at_seats", "  at seats and in pots", closing.at_seats);
     args.print(layout, books::STATEMENT, pages, page_check(&total, |row| row.provisional)).await
-}
-
-async fn report_current_books(args: &ScopeArgs) -> anyhow::Result<u8> {
-    let currency = args.currency.name();
-    let service = args.service.connect_with_timeout(SCAN_TIMEOUT).await?;
-    let books = service.call(pb::GetBooksRequest { currency: currency.to_owned() }).await?;
-
-    let subject = match (books.difference, books.deposits) {
-        (0, 0) => {
-            explain_empty_result(&service, Some(currency), &[], Some("this currency has never had a deposit")).await;
-            "The books are empty"
-        }
-        (0, _) => "The books agree",
-        _ => "The books differ",
-    };
-    ListLayout::new(subject, Some(currency))
-        .with_currency_option(&args.currency)
-        .with_total("deposits", "Deposits", books.deposits)
-        .with_total("withdrawals", "less withdrawals", books.withdrawals)
-        .with_total("in_wallets", "less wallets of players", books.in_wallets)
-        .with_total("at_seats", "less seats and pots", books.at_seats)
-        .with_total("uncollected_rake", "less uncollected rake", books.uncollected_rake)
-        .with_total("in_house_wallet", "less wallet of the house", books.in_house_wallet)
-        .with_total("difference", "Difference", books.difference)
-        .print_totals(args.list.format(), &service)
-        .await;
-
-    if books.difference == 0 {
-        return Ok(CLEAN);
-    }
-    warn(&format!(
-        "the books differ by {}: run `razz-dealer reconcile` to find the cause",
-        format_thousands(books.difference)
-    ));
-    Ok(FINDING)
 }

@@ -2,6 +2,7 @@
 
 mod balances;
 mod books;
+mod current_books;
 mod finality;
 mod players;
 mod quick_losses;
@@ -20,7 +21,8 @@ use crate::pb;
 /// The subcommands of `report`.
 #[derive(Clone, Debug, clap::Subcommand)]
 #[command(after_help = "\
-Each report covers one currency. Hands are selected by their settlement time, and voided hands are excluded.
+Each report covers one currency, except for `books` without a period. Hands are selected by their settlement time, and
+voided hands are excluded.
 
 The rest of this text also applies to lists such as `hands` and `transfers`.
 
@@ -40,13 +42,12 @@ tables are shown by name, followed by the ID if the name is ambiguous. Older tab
 or currency gives an empty result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
 
 Exit codes:
-* 0: the output was printed, even if it is empty, lists suspects, or was cut short by a reader such as `head`. This
-  includes an incomplete report, which prints a warning to standard error and has `(incomplete)` in its title.
-* 1: the books do not balance, `rebuild` found a fork, or a list omitted an unreadable row and reported it on standard
-  error. Run `razz-dealer reconcile`.
-* 2: wrong usage, or the service rejected the call or is too old to support it.
-* 3: the service is unavailable, or the disk is full. Discard any output: CSV and JSON are written page by page, so they
-  may be incomplete.")]
+* 0: the output is complete, even if it is empty, lists suspects, or was cut short by --limit or a reader such as `head`.
+* 1: the books do not balance, or `rebuild` found a fork. Run `razz-dealer reconcile`.
+* 2: wrong usage, the service rejected the call or is too old to support it, or a record cannot be read. In that last
+  case everything else is printed, and standard error says what is missing.
+* 3: the service is unavailable, the disk is full, or the report has not counted all records yet. Discard any output, and
+  try again later.")]
 pub(in crate::cli) enum Report {
     /// Show the rake by day, table or player.
     Rake(rake::RakeArgs),
@@ -75,7 +76,10 @@ The report does not detect losses over 12 hands or fewer, or losses that look li
     /// Show the chips in wallets, at seats, in rake and with the house, now or at the start and end of a period.
     #[command(after_help = "\
 Without a period or --by, this compares deposits minus withdrawals with the stored balances, and exits with 1 if they
-differ. Otherwise it sums the transfers and hands, which always balance. The columns after Closing are its parts.
+differ. Without --currency, it checks every currency, but CSV and JSON have the figures of only the default one.
+
+With a period or --by, it sums the transfers and hands of one currency, which always balance. The columns after Closing
+are its parts.
 
 Figures are provisional until 5 minutes after their period ends, while the report is incomplete, and while a standby
 database is behind.")]

@@ -1,7 +1,6 @@
 //! `report quick-losses`: prints a paragraph per player as text, or a row per player as CSV or JSON.
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
-use crate::cli::exit::CLEAN;
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{format_thousands, warn_if_truncated};
@@ -52,7 +51,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         explain_empty_result(&service, Some(scope.currency.name()), &[], None).await;
     }
     warn_if_truncated(&pages);
-    Ok(CLEAN)
+    Ok(layout.exit_code())
 }
 
 fn describe_loss(loss: &pb::QuickLoss) -> Vec<String> {

@@ -2,13 +2,10 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
-
 use crate::cli::args::times::Period;
 use crate::cli::office::options::{CurrencyArgs, ListArgs, PeriodArgs};
 use crate::cli::office::printer::ListLayout;
 use crate::cli::office::service::ServiceArgs;
-use crate::cli::output::warn;
 use crate::pb;
 
 /// The default timeout for reports that read many hands or transfers.
@@ -31,8 +28,7 @@ impl ScopeArgs {
         self.period.resolve(self.list.format())
     }
 
-    /// Builds the `ListLayout` of a report, and warns if the report is incomplete. The title then says "(incomplete)"
-    /// too, because the warning is lost when the report is saved to a file.
+    /// Builds the `ListLayout` of a report, and warns if the report is incomplete.
     pub(super) fn list_layout(
         &self,
         subject: &str,
@@ -50,28 +46,8 @@ impl ScopeArgs {
         period: &Period,
         coverage: Option<pb::ReportCoverage>,
     ) -> ListLayout {
-        let (mark, coverage) = check_coverage(coverage);
-        ListLayout::new(&format!("{subject}{mark}"), Some(currency))
-            .with_currency_option(&self.currency)
+        ListLayout::for_report(subject, currency, coverage.unwrap_or_default())
+            .with_currency_chosen(self.currency.is_given())
             .with_period(period)
-            .with_json_field("coverage", coverage)
     }
-}
-
-/// Warns if a report is incomplete. Returns the mark for its title, and the coverage as JSON.
-pub(super) fn check_coverage(coverage: Option<pb::ReportCoverage>) -> (&'static str, Value) {
-    let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage.unwrap_or_default();
-    let gaps = [
-        (pending_count, "are not counted yet", "Try again later"),
-        (unreadable_count, "cannot be read", "Run `razz-dealer reconcile`, repair them, then run `report rebuild`"),
-    ];
-    let mut mark = "";
-    for (count, why, advice) in gaps.into_iter().filter(|(count, ..)| *count > 0) {
-        warn(&format!("warning: the report is incomplete. Entries of the log that {why}: {count}. {advice}"));
-        mark = " (incomplete)";
-    }
-
-    let coverage =
-        json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
-    (mark, coverage)
 }

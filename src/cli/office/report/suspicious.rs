@@ -1,7 +1,6 @@
 //! `report suspicious`: prints a paragraph per pair as text, or a row per suspicion as CSV or JSON.
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
-use crate::cli::exit::CLEAN;
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{format_thousands, warn_if_truncated};
@@ -53,7 +52,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         explain_empty_result(&service, Some(scope.currency.name()), &[], None).await;
     }
     warn_if_truncated(&pages);
-    Ok(CLEAN)
+    Ok(layout.exit_code())
 }
 
 fn describe_pair(pair: &pb::PlayerPair) -> Vec<String> {

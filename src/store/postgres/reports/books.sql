@@ -1,14 +1,17 @@
--- Computes the books of currency $1: deposits, withdrawals, and the chips in wallets, at seats and in rake.
-SELECT name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
+-- Computes the books of currency $1, or of each currency if $1 is null: deposits, withdrawals, and the chips in wallets,
+-- at seats and in rake.
+SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
 FROM (
-    SELECT CASE WHEN amount > 0 THEN 'deposits' ELSE 'withdrawals' END AS name, abs(amount) AS chips
-    FROM wallet_records WHERE table_id IS NULL AND split_part(player, ' ', 2) = $1
+    SELECT split_part(player, ' ', 2) AS currency, CASE WHEN amount > 0 THEN 'deposits' ELSE 'withdrawals' END AS name,
+        abs(amount) AS chips
+    FROM wallet_records WHERE table_id IS NULL
     UNION ALL
-    SELECT CASE player WHEN rtrim('house ' || $1) THEN 'house' ELSE 'wallets' END, balance
-    FROM wallets WHERE split_part(player, ' ', 2) = $1
+    SELECT split_part(player, ' ', 2), CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' ELSE 'wallets' END, balance
+    FROM wallets
     UNION ALL
-    SELECT 'seats', s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8 FROM tables WHERE currency = $1
+    SELECT currency, 'seats', s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8 FROM tables
     UNION ALL
-    SELECT 'rake', rake FROM tables WHERE currency = $1
+    SELECT currency, 'rake', rake FROM tables
 ) AS amounts
-GROUP BY name
+WHERE $1 IS NULL OR currency = $1
+GROUP BY currency, name

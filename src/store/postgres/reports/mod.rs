@@ -2,6 +2,7 @@
 
 mod audit;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
@@ -11,7 +12,7 @@ use sqlx::{AssertSqlSafe, query_as};
 use super::PostgresStore;
 use super::error::is_unsupported;
 use super::link::pool::TypedQuery;
-use crate::engine::{Currency, Micros, PlayerId};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
 use crate::store::StoreError;
@@ -185,9 +186,9 @@ impl ReportStore for PostgresStore {
         Ok(times.first().map(|&(time,)| Micros(time)))
     }
 
-    async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
-        let query = query_as(include_str!("books.sql")).bind(currency.to_string());
-        Ok(rows::decode_books(&self.shares.reports.scan_table(query).await?))
+    async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
+        let query = query_as(include_str!("books.sql")).bind(currencies.single_currency().map(Currency::to_string));
+        Ok(rows::decode_books(self.shares.reports.scan_table(query).await?))
     }
 }
 

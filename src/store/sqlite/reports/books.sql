@@ -1,23 +1,29 @@
--- Computes the books of currency $1. GROUP BY sorts its rows in memory, so the many payments get plain sums.
+-- Computes the books of currency $1, or of each currency if $1 is null. GROUP BY sorts its rows in memory unless an index
+-- has their order, so the many payments are first summed by wallet.
 WITH payments AS MATERIALIZED (
-    SELECT sum(amount / 1000000000) FILTER (WHERE amount > 0) AS deposits_high,
+    SELECT substr(player, instr(player || ' ', ' ') + 1) AS currency,
+        sum(amount / 1000000000) FILTER (WHERE amount > 0) AS deposits_high,
         sum(amount % 1000000000) FILTER (WHERE amount > 0) AS deposits_low,
         sum(-amount / 1000000000) FILTER (WHERE amount < 0) AS withdrawals_high,
         sum(-amount % 1000000000) FILTER (WHERE amount < 0) AS withdrawals_low
-    FROM wallet_records WHERE table_id IS NULL AND {wallets}
+    FROM wallet_records WHERE table_id IS NULL AND ($1 IS NULL OR currency = $1)
+    GROUP BY player
 )
-SELECT 'deposits', coalesce(deposits_high, 0), coalesce(deposits_low, 0) FROM payments
+SELECT currency, 'deposits', coalesce(sum(deposits_high), 0), coalesce(sum(deposits_low), 0)
+FROM payments GROUP BY currency
 UNION ALL
-SELECT 'withdrawals', coalesce(withdrawals_high, 0), coalesce(withdrawals_low, 0) FROM payments
+SELECT currency, 'withdrawals', coalesce(sum(withdrawals_high), 0), coalesce(sum(withdrawals_low), 0)
+FROM payments GROUP BY currency
 UNION ALL
-SELECT name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
+SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
 FROM (
-    SELECT CASE player WHEN rtrim('house ' || $1) THEN 'house' ELSE 'wallets' END AS name, balance AS chips
-    FROM wallets WHERE {wallets}
+    SELECT substr(player, instr(player || ' ', ' ') + 1) AS currency,
+        iif(instr(player || ' ', 'house ') = 1, 'house', 'wallets') AS name, balance AS chips
+    FROM wallets
     UNION ALL
-    SELECT 'seats', chips1 + chips2 + chips3 + chips4 + chips5 + chips6 + chips7 + chips8
-    FROM tables WHERE currency = $1
+    SELECT currency, 'seats', chips1 + chips2 + chips3 + chips4 + chips5 + chips6 + chips7 + chips8 FROM tables
     UNION ALL
-    SELECT 'rake', rake FROM tables WHERE currency = $1
+    SELECT currency, 'rake', rake FROM tables
 ) AS amounts
-GROUP BY name
+WHERE $1 IS NULL OR currency = $1
+GROUP BY currency, name

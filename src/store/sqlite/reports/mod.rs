@@ -2,6 +2,7 @@
 
 mod audit;
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
@@ -11,7 +12,7 @@ use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, raw_sql};
 use super::SqliteStore;
 use super::connection::begin_write;
 use super::error::to_store_error;
-use crate::engine::{Currency, Micros, PlayerId};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
 use crate::store::StoreError;
@@ -163,9 +164,9 @@ impl ReportStore for SqliteStore {
         Ok(None)
     }
 
-    async fn books(&self, currency: &Currency) -> Result<Books, StoreError> {
-        let sql = format!(include_str!("books.sql"), wallets = currency_condition(currency));
-        Ok(rows::decode_books(&self.run_slow_read(query_as(AssertSqlSafe(sql)).bind(currency.as_str())).await?))
+    async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
+        let query = query_as(include_str!("books.sql")).bind(currencies.single_currency().map(Currency::as_str));
+        Ok(rows::decode_books(self.run_slow_read(query).await?))
     }
 }
 

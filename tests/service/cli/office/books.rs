@@ -28,10 +28,9 @@ const PAYMENTS: [(&str, i64, &str, &str); 6] = [
     ("house", 5, "thief-2", "2025-03-31T00:00:00+02:00"),
 ];
 const OMITS_EUR: &str = "covers only the default currency, but the room also uses eur";
-const CSV_COMMANDS: [&str; 7] = [
+const CSV_COMMANDS: [&str; 6] = [
     "payments --csv",
     "wallets --csv",
-    "transfers --player ann --csv",
     "report books --csv",
     "report balances --at now --csv",
     "report results --csv",
@@ -40,7 +39,7 @@ const CSV_COMMANDS: [&str; 7] = [
 const LAST_DAYS_OF_MARCH: &str = "--from 2025-03-29 --until 2025-04-01";
 
 /// Books the [`PAYMENTS`], runs `sql`, and starts a server.
-async fn serve_payments(db: &TestDb, sql: &str) -> TestServer {
+pub(super) async fn serve_payments(db: &TestDb, sql: &str) -> TestServer {
     let server = TestServer::with_system_clock(db.store().await).await;
     let mut changes = Vec::new();
     for (wallet, amount, caller, time) in PAYMENTS {
@@ -151,8 +150,8 @@ async fn csv_has_no_warning_in_a_room_with_one_currency() {
 async fn empty_result_names_the_currency_that_the_room_uses() {
     let db = TestDb::sqlite();
     let server = serve_one_wallet(&db, "ann eur").await;
-    let lists = ["tables", "hands", "wallets", "wallets --csv", "payments", "transfers --player ann"];
-    let money = ["balances --at now", "books", "books --csv", "books --day today", "statement ann", "rake", "results"];
+    let lists = ["tables --csv", "hands --json", "wallets --csv", "payments --csv"];
+    let money = ["balances --at now", "books --csv", "books --day today", "statement ann", "rake", "results"];
     let players = ["sessions ann", "pair ann bob", "suspicious", "quick-losses"];
     let reports = money.into_iter().chain(players).map(|report| format!("report {report}"));
 
@@ -215,15 +214,15 @@ async fn search_for_a_caller_continues_after_an_empty_page(db: &TestDb) {
                   FROM copies, wallet_records WHERE player = 'bob'";
     let server = serve_payments(db, copies).await;
 
-    assert_eq!(OfficeCli(server.address()).column("payments --caller thief", "amount"), [-4, 1000]);
+    assert_eq!(OfficeCli(server.address()).column("payments --caller thief", "amount"), [7, -4, 1000]);
 }
 
 async fn unreadable_payment_is_reported(db: &TestDb) {
     let server = serve_payments(db, "UPDATE wallet_records SET bytes = substr(bytes, 1, 9) WHERE player = 'bob'").await;
     let office = OfficeCli(server.address());
 
-    let payments = office.run("payments --caller thief", 1);
-    let books = office.run(&format!("report books {LAST_DAYS_OF_MARCH}"), 0);
+    let payments = office.run("payments --caller thief", 2);
+    let books = office.run(&format!("report books {LAST_DAYS_OF_MARCH}"), 2);
 
     assert_contains(&payments.out, &[" -4 ", " 1,000 "]);
     assert_contains(&payments.err, &["transfer 1 of the wallet bob is omitted"]);

@@ -16,7 +16,7 @@ async fn table_list_escapes_names_and_aligns_columns() {
     let mut server = TestServer::start().await;
     let office = OfficeCli(server.address());
 
-    assert_eq!(office.run("tables", 0).out, "Tables, default currency\n\nNothing was found.\n");
+    assert_eq!(office.run("tables", 0).out, "Tables\n\nNothing was found.\n");
     assert_eq!(office.run("wallets --csv", 0).out, "player_id,currency,balance,transfer_count\r\n");
     assert_eq!(office.json("tables"), json!({"currency": "", "rows": [], "has_more": false}));
 

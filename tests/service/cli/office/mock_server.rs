@@ -23,7 +23,7 @@ type Handler<Q, A> = dyn Fn(Q) -> Result<A, Status> + Send + Sync;
 #[derive(Clone)]
 struct MockService<Q, A>(Arc<Handler<Q, A>>);
 
-trait Proto: Message + Clone + Default + 'static {}
+pub(super) trait Proto: Message + Clone + Default + 'static {}
 impl<T: Message + Clone + Default + 'static> Proto for T {}
 
 struct UnaryHandler<Q, A>(Arc<Handler<Q, A>>);
@@ -52,7 +52,9 @@ impl<Q: Proto, A: Proto> Service<http::Request<Body>> for MockService<Q, A> {
     }
 }
 
-fn start_mock<Q: Proto, A: Proto>(handler: impl Fn(Q) -> Result<A, Status> + Send + Sync + 'static) -> OfficeCli {
+pub(super) fn start_mock<Q: Proto, A: Proto>(
+    handler: impl Fn(Q) -> Result<A, Status> + Send + Sync + 'static,
+) -> OfficeCli {
     let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).expect("a port");
     let office = OfficeCli(incoming.local_addr().expect("an address"));
     tokio::spawn(Server::builder().serve_with_incoming(MockService::<Q, A>(Arc::new(handler)), incoming));
@@ -122,7 +124,7 @@ async fn suspicious_pairs_report_includes_its_caveat_in_text_and_json() {
     ];
 
     for (format, parts) in cases {
-        let ended = office.run(&format!("report suspicious{format}"), 0);
+        let ended = office.run(&format!("report suspicious{format}"), 2);
         assert_contains(&ended.out, parts);
         assert_contains(&ended.err, &["not counted yet: 4", "cannot be read: 2"]);
         assert_eq!(ended.out.contains("a reason to look, never a proof"), format != " --csv", "{format}");

@@ -1,7 +1,9 @@
 //! Tests of the back-office commands.
 
 mod books;
+mod currencies;
 mod explanations;
+mod incomplete;
 mod lists;
 mod mock_server;
 mod reports;
@@ -13,7 +15,7 @@ use std::process::Command;
 
 use serde_json::Value;
 use support::command::{Process, RunOutput, command};
-use support::wait::TIMEOUT;
+use support::wait::{TIMEOUT, eventually};
 
 /// Runs commands against the dealer at this address, with the local time zone set to Berlin.
 struct OfficeCli(SocketAddr);
@@ -33,6 +35,12 @@ impl OfficeCli {
 
     fn json(&self, line: &str) -> Value {
         serde_json::from_str(&self.run(&format!("{line} --json"), 0).out).expect("JSON")
+    }
+
+    /// Waits until the reports have counted all records. Before that, a report exits with 3.
+    async fn wait_for_reports(&self) {
+        let run = || Process::spawn(self.command("report rake")).finish(TIMEOUT);
+        eventually("complete reports", async || run().code != Some(3)).await;
     }
 
     /// Runs a list command, and returns the field `key` of each row.

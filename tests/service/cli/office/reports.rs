@@ -5,13 +5,8 @@ use serde_json::json;
 use support::requests::{TABLE, leave_seat, settings, take_seat};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
-use support::wait::eventually;
 
 use super::{OfficeCli, assert_contains};
-
-async fn wait_for_reports(office: &OfficeCli) {
-    eventually("complete reports", async || office.json("report rake")["coverage"]["pending_count"] == 0).await;
-}
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
@@ -39,7 +34,7 @@ async fn report_figures_match_the_hands_played() {
     server.stop().await;
     let serve = db.serve();
     let office = OfficeCli(serve.addr());
-    wait_for_reports(&office).await;
+    office.wait_for_reports().await;
 
     // The test server's clock starts on 15 June 2025.
     let csv = |line: &str| office.run(&format!("report {line} --csv"), 0).out;
@@ -59,7 +54,9 @@ async fn report_figures_match_the_hands_played() {
 
     // A misspelt player or currency gets a hint.
     for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
-        assert_contains(&office.run(&format!("{line} Player-2"), 0).err, &["spelling of each player", "--currency"]);
+        let hint = office.run(&format!("{line} Player-2"), 0).err;
+        assert_contains(&hint, &["spelling of each player"]);
+        assert_eq!(hint.contains("--currency"), line.starts_with("report"), "only a report omits currencies: {hint}");
         assert_contains(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
         assert_eq!(office.run(&format!("{line} player-2"), 0).err, "");
     }
@@ -83,7 +80,7 @@ async fn report_figures_match_the_hands_played() {
     }
 
     office.run("report rebuild", 0);
-    wait_for_reports(&office).await;
+    office.wait_for_reports().await;
     assert_eq!(csv("rake"), by_day);
 }
 

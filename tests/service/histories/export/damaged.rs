@@ -67,7 +67,7 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
 
     // A hand that has lost only its last records is still listed, as far as it is stored.
     let listed = run(&["hands", "--connect", &address]);
-    assert_eq!(listed.code, Some(1), "{}", listed.err);
+    assert_eq!(listed.code, Some(2), "{}", listed.err);
     for id in &ids {
         let is_unreadable = id == damaged || id == deleted;
         assert_eq!(listed.out.contains(id), !is_unreadable, "{id}: {}", listed.out);
@@ -104,7 +104,7 @@ async fn list_commands_fail_and_identify_the_damaged_table(db: &TestDb) {
         let serve = db.serve();
         for command in [&["tables"][..], &["openings"], &["openings", "--table", &table]] {
             let ended = run(&[command, &["--connect", &serve.addr().to_string()]].concat());
-            assert!(ended.code == Some(1) && ended.err.contains(&table), "{change}, {command:?}: {}", ended.err);
+            assert!(ended.code == Some(2) && ended.err.contains(&table), "{change}, {command:?}: {}", ended.err);
         }
         serve.terminate();
     }

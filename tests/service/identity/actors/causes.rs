@@ -173,7 +173,7 @@ async fn check_sit_out_cause(db: TestDb) {
     ] {
         let ended = run_as(&server, Role::Auditor, line);
         assert!(
-            ended.code == Some(1) && ended.out.contains(kept) && ended.err.contains(lost),
+            ended.code == Some(2) && ended.out.contains(kept) && ended.err.contains(lost),
             "{}{}",
             ended.out,
             ended.err
