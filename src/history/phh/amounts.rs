@@ -45,8 +45,8 @@ impl Decimal {
         (amount.digits == 0 || !text.starts_with('-')).then_some(amount)
     }
 
-    /// Returns the amount that a binary float with this value stands for. Returns `None` if the number is a valid amount
-    /// as it is, or if it is not close to one, like a third of a pot.
+    /// Returns the amount that a binary float with this value stands for. Returns `None` if the number is a valid
+    /// amount as it is, or if it is not close to one, like a third of a pot.
     fn without_float_error(self) -> Option<Decimal> {
         let length = i32::try_from(self.digits.checked_ilog10()?).ok()? + 1;
         let last_place = -MAX_PLACES.cast_signed();

@@ -88,7 +88,7 @@ impl Args for Options {
         ExportArgs::augment_args(command)
             .arg(
                 day.conflicts_with_all(["from", "until"])
-                    .help("Export only hands that began on this day, e.g. yesterday. Needs --time-zone unless the machine is on UTC"),
+                    .help("Export only hands that began on this day, e.g. yesterday"),
             )
             .arg(zone.help("The time zone of --from, --until and --day. Defaults to UTC. Exported times are unchanged"))
     }

@@ -1,12 +1,13 @@
--- Computes the books of currency $1, or of each currency if $1 is null: deposits, withdrawals, and the chips in wallets,
--- at seats and in rake.
+-- Computes the books of currency $1, or of each currency if $1 is null: deposits, withdrawals, and the chips in
+-- wallets, at seats and in rake.
 SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
 FROM (
     SELECT split_part(player, ' ', 2) AS currency, CASE WHEN amount > 0 THEN 'deposits' ELSE 'withdrawals' END AS name,
         abs(amount) AS chips
     FROM wallet_records WHERE table_id IS NULL
     UNION ALL
-    SELECT split_part(player, ' ', 2), CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' ELSE 'wallets' END, balance
+    SELECT split_part(player, ' ', 2), CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' ELSE 'wallets' END,
+        balance
     FROM wallets
     UNION ALL
     SELECT currency, 'seats', s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8 FROM tables

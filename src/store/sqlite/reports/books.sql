@@ -1,5 +1,5 @@
--- Computes the books of currency $1, or of each currency if $1 is null. GROUP BY sorts its rows in memory unless an index
--- has their order, so the many payments are first summed by wallet.
+-- Computes the books of currency $1, or of each currency if $1 is null. GROUP BY sorts its rows in memory unless an
+-- index has their order, so the many payments are first summed by wallet.
 WITH payments AS MATERIALIZED (
     SELECT substr(player, instr(player || ' ', ' ') + 1) AS currency,
         sum(amount / 1000000000) FILTER (WHERE amount > 0) AS deposits_high,

@@ -37,10 +37,8 @@ impl OfficeCli {
         serde_json::from_str(&self.run(&format!("{line} --json"), 0).out).expect("JSON")
     }
 
-    /// Waits until the reports have counted all records. Before that, a report exits with 3.
     async fn wait_for_reports(&self) {
-        let run = || Process::spawn(self.command("report rake")).finish(TIMEOUT);
-        eventually("complete reports", async || run().code != Some(3)).await;
+        eventually("complete reports", async || self.json("report rake")["coverage"]["pending_count"] == 0).await;
     }
 
     /// Runs a list command, and returns the field `key` of each row.

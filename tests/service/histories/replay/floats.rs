@@ -28,7 +28,8 @@ fn write_hand(dice: &mut Dice, excess: f64) -> String {
     format!(
         "variant = 'FR'\nantes = [{ante}, {ante}]\nbring_in = 0.05\nsmall_bet = {bet}\nbig_bet = {two_bets}\n\
          starting_stacks = [{first:?}, {second:?}]\nfinishing_stacks = {finishing:?}\nactions = [\
-         'd dh p1 2c3d4h', 'd dh p2 5s6sKd', 'p2 pb', 'p1 cbr {bet}', 'p2 cbr {two_bets}', 'p1 cbr {three_bets}', 'p2 f']\n"
+         'd dh p1 2c3d4h', 'd dh p2 5s6sKd', 'p2 pb', \
+         'p1 cbr {bet}', 'p2 cbr {two_bets}', 'p1 cbr {three_bets}', 'p2 f']\n"
     )
 }
 
