@@ -70,13 +70,9 @@ def run(
     keys: list[str] | None,
     root: str | None,
     card_key: Path | None,
-    lone_proof: bool = False,
     receipts: Sequence[Path] = (),
 ) -> int:
-    """Reads the user's keys and receipts, verifies the files, and returns the exit code.
-
-    `lone_proof` is for `verify_proof.py --proof`, where a key does not change the answer for a proof file.
-    """
+    """Reads the user's keys and receipts, verifies the files, and returns the exit code."""
     default_key = os.environ.get("RAZZ_VERIFIER_KEY", "").strip()
     if not keys:
         keys = [default_key] if default_key else []
@@ -87,7 +83,6 @@ def run(
             root=None if root is None else exactly(32, copied(root).hex()),
             secret_key=None if card_key is None else read_card_key(card_key),
             receipts=Receipts(receipts),
-            needs_root=bool(keys) and not lone_proof,
         )
     except (ValueError, OSError) as error:
         complain(str(error))

@@ -2,7 +2,7 @@
 """Verifies proofs of a deal offline, as specified in docs/audit/proof-formats.md. Needs only the standard library.
 Evidence files are passed on to verify_evidence.py beside it.
 
-Exit codes: 0 it holds, 1 it does not (the first word says why), 2 it cannot be read.
+Exit codes: 0 it holds, 1 it does not (the first word says why), 2 it cannot be read, or has no trusted root.
 """
 
 import argparse
@@ -378,7 +378,7 @@ def pass_on(args):
     except ModuleNotFoundError:
         print("this needs verify_evidence.py, open_cards.py and the folder evidence beside it", file=sys.stderr)
         return 2
-    return run(args.files or [args.proof], args.verifier_key, args.root, None, lone_proof=bool(args.proof))
+    return run(args.files or [args.proof], args.verifier_key, args.root, None)
 
 
 def main():
@@ -409,7 +409,10 @@ def main():
         message = f"{args.proof or args.vectors}: {str(error)[:300]}"
         print("".join(letter if letter.isprintable() else ascii(letter)[1:-1] for letter in message), file=sys.stderr)
         return 2
-    print("\n".join(["PROVED", *lines, *([ONLY_ITSELF] if root is None else [])]))
+    if root is None:
+        print(f"UNCHECKED: {ONLY_ITSELF}")
+        return 2
+    print("\n".join(["PROVED", *lines]))
     return 0
 
 

@@ -22,7 +22,7 @@ from .story import story_of
 from .tally import Tally, grade_lines
 
 NEEDS_KEY = "the signature was not checked, so anybody may have written this. Add --verifier-key."
-NEEDS_ROOT = "nobody signs a proof file, so anybody may have written this. Add the evidence of its hand, or --root."
+NEEDS_ROOT = "it was only checked against itself, so anybody may have written it. Add its hand's evidence, or --root."
 RESTORE = [
     "Keep both files. Each is proved alone. An honest restore from a backup can cause this too: it gives an open hand",
     "two ends, and reuses the numbers of lost hands. Ask the house whether it has announced a restore.",
@@ -30,13 +30,12 @@ RESTORE = [
 
 
 class Trusted(NamedTuple):
-    """What the user brings to the check. With `needs_root`, a proof file is not proved by its own root."""
+    """What the user brings to the check."""
 
     keys: list[Key]
     root: bytes | None
     secret_key: bytes | None
     receipts: Receipts
-    needs_root: bool
 
 
 class Deal(NamedTuple):
@@ -109,7 +108,7 @@ class Batch:
 
     def prove(self, path: Path, file: Evidence) -> None:
         """Checks evidence alone and then against the earlier files, and reports what it proves."""
-        keys, root, secret_key, receipts, _ = self.trusted
+        keys, root, secret_key, receipts = self.trusted
         signers = check_signed(file.ended.checkpoint, keys) if keys else []
         self.signed_with = [f"The checkpoint is signed with the key {key.name}+{key.id.hex()}." for key in signers]
 
@@ -137,11 +136,9 @@ class Batch:
             lines = [line for line in lines if line != verify_proof.SEAT_NOT_CHECKED]
             lines += [*check_dealt(proof, deal), *deal.signed_with]
 
-        if root is None and self.trusted.needs_root:
+        if root is None:
             self.report.unchecked(path, NEEDS_ROOT)
             return
 
-        self.joined.add_cards(path, UUID(proof["hand_id"]), root or bytes.fromhex(proof["root"]), cards_in(proof))
-        if not root:
-            lines = [verify_proof.ONLY_ITSELF, *lines]
+        self.joined.add_cards(path, UUID(proof["hand_id"]), root, cards_in(proof))
         self.report.proved(path, [], lines)

@@ -134,23 +134,27 @@ fn run_both_verifiers(args: &[&str]) -> (Option<i32>, String) {
 /// Anyone can write a file whose proof matches the root in that same file.
 #[test]
 #[ignore = "needs Python: tests/run"]
-fn verifiers_warn_when_no_root_is_given() {
+fn proof_file_without_a_trusted_root_is_unchecked() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("proof.json").display().to_string();
     let hand = CommittedDeck::from_seed(HAND_REF, Seed::new([5; 32]));
     fs::write(&path, hand.card_proof(4).to_string()).expect("written");
 
-    let alone = run_cli(&["verify", "--proof", &path]).out;
-    assert!(alone.contains("only checked against itself") && alone.contains("add --root"), "{alone}");
-
     let root = hand.commitment.root().to_string();
-    let compared = run_cli(&["verify", "--proof", &path, "--root", &root]).out;
-    assert!(compared.starts_with("PROVED\n") && !compared.contains("itself"), "{compared}");
+    let cases: [(&[&str], i32, &str, &str); 4] = [
+        (&["--proof", &path], 2, "UNCHECKED: ", "--root"),
+        (&[&path], 2, "UNCHECKED: ", "--root"),
+        (&["--proof", &path, "--root", &root], 0, "PROVED", "The seat was not checked"),
+        (&[&path, "--root", &root], 0, "PROVED", "The seat was not checked"),
+    ];
 
-    // The Python verifier warns in the same cases.
-    for (args, warns) in [(&["--proof", &path][..], true), (&[&path], true), (&[&path, "--root", &root], false)] {
-        let (_, printed) = run_python_verifier(args);
-        assert_eq!(printed.contains("only checked against itself"), warns, "{args:?}");
+    for (args, code, word, advice) in cases {
+        let ours = run_cli(&[&["verify"], args].concat());
+
+        for (exit_code, printed) in [(ours.code, ours.out), run_python_verifier(args)] {
+            assert_eq!(exit_code, Some(code), "{args:?}: {printed}");
+            assert!(printed.starts_with(word) && printed.contains(advice), "{args:?}: {printed}");
+        }
     }
 }
 
@@ -171,9 +175,9 @@ fn both_verifiers_give_same_exit_code_and_verdict() {
 
     // Each kind of genuine proof exits with 0.
     let proved_card = format!("position 4: {}", str_field(&card, "card"));
-    assert_result(&card.to_string(), &[], 0, &proved_card);
-    assert_result(&hand.hand_proof(&[1, 4, 51]).to_string(), &[], 0, &proved_card);
-    assert_result(&hand.deck_proof().to_string(), &[], 0, "which the house chose");
+    assert_result(&card.to_string(), &["--root", &root], 0, &proved_card);
+    assert_result(&hand.hand_proof(&[1, 4, 51]).to_string(), &["--root", &root], 0, &proved_card);
+    assert_result(&hand.deck_proof().to_string(), &["--root", &root], 0, "which the house chose");
     assert_result(&card.to_string(), &["--root", &root], 0, &root);
 
     // Accept the root in base64 as JSON clients show it, with or without padding, and in other forms that people may

@@ -10,17 +10,19 @@ use support::wait::TIMEOUT;
 const TESTS_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 /// Returns the commands that check `path` with `razz-dealer verify` and with the Python verifier.
-fn verifier_commands(path: &str) -> [Command; 2] {
+fn verifier_commands(path: &str, root: &str) -> [Command; 2] {
     let mut python = Command::new("python3");
-    python.args(["-BS", &format!("{TESTS_DIR}/../docs/examples/verify_proof.py"), "--proof", path]);
+    python.args(["-BS", &format!("{TESTS_DIR}/../docs/examples/verify_proof.py"), "--proof", path, "--root", root]);
     python.stdout(Stdio::piped()).stderr(Stdio::piped());
-    [command(&["verify", "--proof", path]), python]
+    [command(&["verify", "--proof", path, "--root", root]), python]
 }
 
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn both_verifiers_accept_and_reject_the_same_files() {
     let proof = fs::read_to_string(format!("{TESTS_DIR}/compat/releases/00c8bfa/proofs/card.json")).expect("a proof");
+    let fields: serde_json::Value = proof.parse().expect("JSON");
+    let root = fields["root"].as_str().expect("a root");
     let with_bom = format!("\u{feff}{proof}");
     let utf16 = |bytes: fn(u16) -> [u8; 2]| with_bom.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     let padded = |bytes: usize| proof.clone() + &" ".repeat(bytes - proof.len());
@@ -45,7 +47,7 @@ fn both_verifiers_accept_and_reject_the_same_files() {
 
     for (number, (bytes, code, expected)) in cases.into_iter().enumerate() {
         fs::write(&path, bytes).expect("written");
-        for mut verifier in verifier_commands(&path) {
+        for mut verifier in verifier_commands(&path, root) {
             let ended = verifier.output_with_timeout().expect("it runs");
 
             let out = String::from_utf8_lossy(&ended.stdout);
@@ -61,7 +63,7 @@ fn both_verifiers_accept_and_reject_the_same_files() {
 #[test]
 #[ignore = "needs Python: tests/run"]
 fn both_verifiers_reject_endless_input() {
-    for mut verifier in verifier_commands("/dev/stdin") {
+    for mut verifier in verifier_commands("/dev/stdin", &"00".repeat(32)) {
         let mut child = verifier.stdin(Stdio::piped()).spawn().expect("it starts");
         let mut input = child.stdin.take().expect("a pipe");
         let is_closed = (0..1_000).any(|_| input.write_all(&[b' '; 4096]).is_err());

@@ -154,8 +154,11 @@ async fn rust_and_python_verifiers_give_expected_verdict_for_each_evidence_file(
 #[ignore = "needs Python: tests/run"]
 fn python_verifiers_warn_that_card_proof_does_not_prove_the_seat() {
     let proof = support::root().join("tests/compat/releases/00c8bfa/proofs/card.json");
+    let fields: serde_json::Value = std::fs::read_to_string(&proof).expect("a proof").parse().expect("JSON");
+    let root = ["--root", fields["root"].as_str().expect("a root")];
     for script in [&["verify_proof.py", "--proof"][..], &["verify_evidence.py"]] {
-        let ended = python_example(script[0]).args(&script[1..]).arg(&proof).output_with_timeout().expect("it runs");
+        let ended =
+            python_example(script[0]).args(root).args(&script[1..]).arg(&proof).output_with_timeout().expect("it runs");
         let out = String::from_utf8_lossy(&ended.stdout);
         assert!(out.starts_with(PROVED) && out.contains("The seat was not checked"), "{out}");
     }

@@ -21,10 +21,6 @@ const NEEDS_KEY: &str = "\
 nothing is proved, because the signature was not checked, and anybody can write such a file.
 Add --verifier-key with the verifier key that the house has published for its log.";
 
-const NEEDS_ROOT: &str = "\
-nothing is proved: nobody signs a proof file, so the key does not help, and anybody can write such a file.
-Name valid evidence of its hand too, or add --root with the deck_root that the service showed when the hand began.";
-
 const RESTORE_HINT: &str = "\
 Keep both files. Each is proved alone. An honest restore from a backup can cause this too: a hand that was open gets a
 second end, and new hands get the numbers of lost ones. Ask the house whether it has announced a restore.";
@@ -195,23 +191,16 @@ impl<'a> Batch<'a> {
             lines.extend(explanation::unchecked_seat_warning(&file));
         }
 
-        // The user gave verifier keys, but a proof file alone has no signature to check.
-        if trusted_root.is_none() && !self.trusted.keys.is_empty() {
+        if trusted_root.is_none() {
             self.counts.unsigned += 1;
-            return say!("UNCHECKED: {}: {NEEDS_ROOT}", display_path(path));
+            return say!("UNCHECKED: {}: {}", display_path(path), explanation::NEEDS_ROOT);
         }
         if let Err(contradiction) = self.joined.add_proof(path, &file) {
             return self.report_contradiction(path, &contradiction);
         }
 
         self.counts.proved += 1;
-        if trusted_root.is_some() {
-            say!("PROVED: {}", display_path(path));
-        } else {
-            self.counts.without_root += 1;
-            say!("PROVED: {}: {}", display_path(path), explanation::NO_ROOT_CAVEAT);
-        }
-        say!("{}", lines.join("\n"));
+        say!("PROVED: {}\n{}", display_path(path), lines.join("\n"));
     }
 }
 
@@ -232,8 +221,6 @@ fn describe_seats(file: &ProofFile, deal: &Deal) -> Result<Vec<String>, Failure>
 #[derive(Default)]
 pub(super) struct Counts {
     pub proved: usize,
-    /// The number of proof files that count as proved although there was no trusted deck root to compare with.
-    pub without_root: usize,
     pub refused: usize,
     /// The number of evidence files that are unchecked because no verifier key was given.
     pub unchecked: usize,
@@ -247,12 +234,11 @@ pub(super) struct Counts {
 
 impl Counts {
     pub fn format_summary(&self, skipped: usize) -> String {
-        let Counts { proved, without_root, refused, unchecked, unsigned, unreadable, .. } = *self;
+        let Counts { proved, refused, unchecked, unsigned, unreadable, .. } = *self;
         let warnings: Vec<String> = self.warnings.iter().map(|(name, count)| format!("{count} {name}")).collect();
         let if_any = |count: usize, text: String| if count == 0 { String::new() } else { text };
         format!(
-            "Summary: {proved} proved{}, {refused} false, {unreadable} unreadable{}{}{}{}.",
-            if_any(without_root, format!(" ({without_root} without a root to compare with)")),
+            "Summary: {proved} proved, {refused} false, {unreadable} unreadable{}{}{}{}.",
             if_any(unchecked, format!(", {unchecked} unchecked for lack of --verifier-key")),
             if_any(unsigned, format!(", {unsigned} unchecked for lack of a root")),
             if_any(skipped, format!(", {skipped} skipped as not JSON")),

@@ -308,10 +308,10 @@ fn unprovable_claims(checked: &CheckedHand, has_root: bool, grade: CutGrade) -> 
     claims
 }
 
-/// The caveat that is printed after `PROVED` if there is no deck root to compare with.
-pub(super) const NO_ROOT_CAVEAT: &str = "\
-but the file was only checked against itself, and anybody can write such a file.
-To check the real hand, add --root with the deck_root that the service showed when the hand began.";
+/// Why a proof file without a trusted deck root is `UNCHECKED`.
+pub(super) const NEEDS_ROOT: &str = "\
+nothing is proved, because the file was only checked against itself, and anybody can write such a file.
+Verify it together with the evidence of its hand, or add --root with the deck_root that you saw when the hand began.";
 
 /// Describes what a valid proof shows.
 pub(super) fn describe_proof(file: &ProofFile) -> Vec<String> {

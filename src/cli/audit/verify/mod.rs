@@ -8,7 +8,7 @@ mod folders;
 pub(in crate::cli) mod hand_list;
 
 use std::fmt::Display;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 
@@ -16,7 +16,7 @@ pub(in crate::cli) use self::cuts::{format_hand_list, read_receipts};
 use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::decode_hex_or_base64;
-use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 pub use crate::evidence::InvalidProofFile;
 pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
 use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs, decode_text};
@@ -35,8 +35,7 @@ rules. Checking it requires --verifier-key. `razz-dealer evidence` writes eviden
 
 A proof file proves one card, the cards that a finished hand revealed, or a whole deck, but not who received the cards.
 Pass --root with the deck_root that the service showed when the hand began, or also pass the hand's evidence file.
-Otherwise the proof file is only checked against itself, and anybody can write such a file. If you gave a verifier key,
-it is then reported as UNCHECKED.
+Otherwise the proof file is UNCHECKED, because anybody can write such a file.
 
 Files are also compared with each other. A line that begins with WARNING reports a possible sign of fraud, such as an
 early time-out. Warnings do not change the exit code.
@@ -74,17 +73,6 @@ pub(in crate::cli) struct Options {
     proof: Option<PathBuf>,
 }
 
-/// Options of `verify --proof`.
-#[derive(Clone, Debug, clap::Args)]
-pub struct VerifyArgs {
-    /// The proof file.
-    #[arg(long, value_name = "FILE")]
-    pub proof: PathBuf,
-    /// The hand's `deck_root` as the service showed it, in hexadecimal or base64.
-    #[arg(long, value_name = "ROOT", value_parser = parse_root)]
-    pub root: Option<Root>,
-}
-
 fn parse_root(text: &str) -> Result<Root, String> {
     let bytes = decode_hex_or_base64(text).and_then(|bytes| bytes.try_into().ok());
     bytes.map(Root).ok_or_else(|| "expected the deck_root: 64 hexadecimal digits, or 32 bytes in base64".to_owned())
@@ -120,21 +108,18 @@ fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, Invalid
     ProofFile::read(text).map(|file| ProofFile { root: root.unwrap_or(file.root), ..file })
 }
 
-/// Checks the proof, prints the result, and returns the exit code.
-///
-/// # Errors
-/// If the file cannot be read or is not a proof file.
-pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
+/// Checks one proof file, prints the result, and returns the exit code.
+fn run_on_proof(path: &Path, root: Option<Root>) -> anyhow::Result<u8> {
     // Put the cause in the message rather than in the error chain, so that a missing file does not get the exit code
     // for an outage.
     let unusable = |cause: &dyn Display| {
-        anyhow!("{}", text::escape_for_terminal(&format!("proof {}: {}", args.proof.display(), truncate_error(cause))))
+        anyhow!("{}", text::escape_for_terminal(&format!("proof {}: {}", path.display(), truncate_error(cause))))
     };
 
-    let bytes = input::read_file_with_limit(&args.proof, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
+    let bytes = input::read_file_with_limit(path, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
     let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";
     let content = decode_text(bytes).ok_or_else(|| unusable(&not_text))?;
-    let file = parse_proof_file(&content, args.root).map_err(|error| {
+    let file = parse_proof_file(&content, root).map_err(|error| {
         let hint = "\nFor evidence, leave out --proof: razz-dealer verify FILE --verifier-key KEY";
         anyhow!("{}{}", unusable(&error), if content.contains(EVIDENCE_FORMAT) { hint } else { "" })
     })?;
@@ -144,21 +129,22 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<u8> {
         return Ok(FINDING);
     }
 
-    if args.root.is_some() {
-        say!("PROVED");
-    } else {
-        say!("PROVED: {}", explanation::NO_ROOT_CAVEAT);
+    if root.is_none() {
+        say!("UNCHECKED: {}", explanation::NEEDS_ROOT);
+        return Ok(UNUSABLE);
     }
+
+    say!("PROVED");
     for line in explanation::describe_proof(&file).into_iter().chain(explanation::unchecked_seat_warning(&file)) {
         say!("{line}");
     }
     Ok(CLEAN)
 }
 
-/// Like [`run`], but with all command-line options.
+/// Checks the files, prints the results, and returns the exit code.
 pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     if let Some(proof) = options.proof {
-        return run(&VerifyArgs { proof, root: options.root });
+        return run_on_proof(&proof, options.root);
     }
     let keys = options.keys.load()?;
     let card_secret = options.card_key.as_deref().map(read_secret).transpose()?;
@@ -171,7 +157,3 @@ pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
     };
     Ok(batch::run(&options.files, &options.receipts, trusted, options.actions))
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{InvalidProofFile as Unreadable, verify_proof_text as judge};

@@ -146,7 +146,7 @@ fn verify_accepts_multiple_files_and_folders() {
             &[&due, "notes.txt: skipped", "Summary: 2 proved, 0 false, 0 unreadable, 1 skipped as not JSON.\n"],
         ),
         ("good/card.json", 2, &["UNCHECKED: good/card.json: ", "add --root"]),
-        ("--proof undealt.json", 0, &["PROVED: but", "position 51: ", "The seat was not checked"]),
+        ("--proof undealt.json", 2, &["UNCHECKED: ", "add --root"]),
         ("undealt.json good", 1, &["NOT_DEALT: undealt.json: ", "2 proved, 1 false"]),
         ("good twin.json", 1, &["TWO_VERSIONS: twin.json: "]),
         ("good cut.json missing", 2, &["cut.json: neither an evidence file nor", "missing: ", "0 false, 2 unreadable"]),
@@ -158,7 +158,7 @@ fn verify_accepts_multiple_files_and_folders() {
     for (args, code, expected) in cases {
         dir.verify(&format!("{args} --verifier-key key"), code, expected);
     }
-    dir.verify("good/card.json", 0, &["only checked against itself", "The seat was not checked"]);
+    dir.verify("good/card.json", 2, &["UNCHECKED: good/card.json: ", "only checked against itself"]);
 }
 
 #[test]
