@@ -113,12 +113,16 @@ impl WatcherFolder {
 
     /// Lists the files named `NUMBER.checkpoint` with their numbers, in ascending order.
     fn numbered_files(&self) -> anyhow::Result<Vec<(u64, PathBuf)>> {
-        let mut paths = self.files()?;
-        paths.retain(|path| path.parent() == Some(&self.path) && checkpoint_files::has_checkpoint_name(path));
-        let with_number = |path: PathBuf| Some((path.file_stem()?.to_str()?.parse().ok()?, path));
-        let mut found: Vec<_> = paths.into_iter().filter_map(with_number).collect();
+        let with_number = |path: PathBuf| Some((self.checkpoint_number(&path)?, path));
+        let mut found: Vec<_> = self.files()?.into_iter().filter_map(with_number).collect();
         found.sort();
         Ok(found)
+    }
+
+    /// Returns the number of a file that is named `NUMBER.checkpoint` and is not in a subfolder.
+    pub fn checkpoint_number(&self, path: &Path) -> Option<u64> {
+        let is_own = path.parent() == Some(&self.path) && checkpoint_files::has_checkpoint_name(path);
+        path.file_stem().filter(|_| is_own)?.to_str()?.parse().ok()
     }
 
     /// Saves a checkpoint. Never overwrites a different file of the same name, because that file may prove a fork.

@@ -20,9 +20,12 @@ impl MetricsFile {
         &self.path
     }
 
-    pub fn write(&mut self, alarms: usize) -> io::Result<()> {
+    pub fn write(&mut self, alarms: usize, incomparable_files: usize) -> io::Result<()> {
         let text = format!(
-            "# HELP razz_log_watcher_alarms The alarms in the log watcher's folder.\n\
+            "# HELP razz_log_watcher_incomparable_files The files whose checkpoints cannot be compared with the log.\n\
+             # TYPE razz_log_watcher_incomparable_files gauge\n\
+             razz_log_watcher_incomparable_files {incomparable_files}\n\
+             # HELP razz_log_watcher_alarms The alarms in the log watcher's folder.\n\
              # TYPE razz_log_watcher_alarms gauge\n\
              razz_log_watcher_alarms {alarms}\n"
         );

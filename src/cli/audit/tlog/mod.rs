@@ -61,9 +61,9 @@ run `razz-dealer reconcile --checkpoint FOLDER`.
 
 Exit codes: 0 the log has only grown, or the watcher was stopped by SIGINT or SIGTERM, 1 an alarm was raised, 2 wrong
 usage, the token was rejected, or the newest checkpoint or the key file is damaged, 3 another watcher is using the
-folder, or the disk is full. Additional cases with --once: 2 the log was never started, 3 the dealer does not respond,
-or a valid checkpoint could not be compared with the log. Any other file that is not a valid checkpoint of this log is
-skipped with a warning, and the exit code can still be 0.")]
+folder, or the disk is full. Additional cases with --once: 2 the log was never started, or a checkpoint in the folder is
+damaged, of another log or signed by none of the keys, 3 the dealer does not respond, or gave no proof for a valid
+checkpoint. Files without a checkpoint are skipped with a warning.")]
     Watch(Box<watch::WatchArgs>),
 }
 

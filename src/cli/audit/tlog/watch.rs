@@ -51,8 +51,8 @@ pub(in crate::cli) struct WatchArgs {
     /// Check once and exit, for example in a cron job. If the service does not respond, the exit code is 3.
     #[arg(long)]
     once: bool,
-    /// After each completed check, write the number of alarms in the folder to this file, for Prometheus. If the
-    /// file grows old, the watcher has ended or cannot fetch checkpoints.
+    /// After each completed check, write the numbers of alarms and of incomparable checkpoint files to this file, for
+    /// Prometheus. If the file grows old, the watcher has ended or cannot fetch checkpoints.
     #[arg(long, value_name = "FILE")]
     metrics_file: Option<PathBuf>,
 }
@@ -191,7 +191,7 @@ impl<'a> Watcher<'a> {
             has_responded = true;
 
             match self.check_log_consistency(reply).await? {
-                PollResult::Consistent if self.args.once => return Ok(CLEAN),
+                PollResult::Consistent if self.args.once => return self.backlog.ensure_all_compared().map(|()| CLEAN),
                 PollResult::Consistent => grace_seconds_used = 0,
                 PollResult::Unfinished(why) if self.args.once => {
                     warn(&why);
@@ -382,7 +382,8 @@ impl<'a> Watcher<'a> {
     /// least `min_alarms`, in case an alarm could not be saved.
     fn write_metrics(&mut self, min_alarms: usize) -> bool {
         let Some(metrics) = &mut self.metrics else { return true };
-        let Err(error) = metrics.write(self.folder.count_alarms().max(min_alarms)) else { return true };
+        let alarms = self.folder.count_alarms().max(min_alarms);
+        let Err(error) = metrics.write(alarms, self.backlog.count_incomparable_files()) else { return true };
 
         let warning = format!("--metrics-file {} cannot be written: {error}", metrics.path().display());
         self.warn_once(warning);

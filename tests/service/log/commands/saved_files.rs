@@ -226,7 +226,7 @@ async fn each_skipped_checkpoint_file_is_reported() {
     }
     std::os::unix::fs::symlink(".", dealer.files.path("out/circle")).expect("a link");
 
-    let outputs = dealer.reconcile_and_watch(EXIT_OK);
+    let outputs = [dealer.run_check(&["reconcile", "--json", "--checkpoint"], EXIT_OK), dealer.watch_once(EXIT_ERROR)];
 
     let messages = table.each_ref().map(|(_, _, message)| *message);
     let summary: serde_json::Value = outputs[0].out.parse().expect("one object");

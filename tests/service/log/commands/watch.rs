@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
-use razz_dealer::evidence::Checkpoint;
+use razz_dealer::evidence::{Checkpoint, Head, Signer};
 use support::command::{Process, RunOutput, ServeProcess, command};
 use support::wait::{TIMEOUT, eventually};
 
@@ -25,6 +25,36 @@ async fn serve_with_leaves(files: &TestDir, more: usize, size: u64) -> ServeProc
     add_leaves(&serve, more).await;
     wait_until_signed(&serve, size).await;
     serve
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn checkpoint_that_cannot_be_compared_fails_the_check_and_shows_in_the_metrics() {
+    let files = TestDir::new();
+    let options = ["--metrics-file", &files.path_arg("watcher.prom")];
+    let serve = serve_with_leaves(&files, 1, 1).await;
+    watch_once(&files, &serve, &options, 0);
+    let own: Checkpoint = files.read(&format!("out/{:020}.checkpoint", 1)).parse().expect("a checkpoint");
+    let sign =
+        |name| Checkpoint::sign(Head::default(), &[Signer::new(name, &[1; 32]).expect("a key")]).expect("a note");
+
+    // Each case has a file's name and content, and whether that fails the check.
+    for (name, content, fails) in [
+        ("from-regulator.checkpoint", sign("another.example/razz/1"), true),
+        ("from-regulator.checkpoint", "cut off".to_owned(), true),
+        ("mail.txt", sign(own.origin()), true),
+        ("notes.txt", "Call Bob.".to_owned(), false),
+        // The watcher's own checkpoint, whose key was deleted as stolen.
+        ("00000000000000000000.checkpoint", sign(own.origin()), false),
+    ] {
+        let path = files.path(&format!("out/{name}"));
+        fs::write(&path, content).expect("written");
+
+        watch_once(&files, &serve, &options, if fails { 2 } else { 0 });
+
+        let metric = format!("\nrazz_log_watcher_incomparable_files {}\n", u8::from(fails));
+        assert!(files.read("watcher.prom").contains(&metric), "{name}");
+        fs::remove_file(path).expect("removed");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -189,9 +219,10 @@ async fn old_checkpoints_are_pruned_to_one_per_hour() {
     let serve = serve_with_leaves(&files, 103, 103).await;
     watch_once(&files, &serve, &[], 0);
 
-    // Create empty checkpoint files whose modification times are 25 minutes apart.
+    // Create checkpoint files whose modification times are 25 minutes apart.
     for size in 0..103 {
-        let file = File::create(files.path(&checkpoint_file(size))).expect("a file");
+        files.copy(&checkpoint_file(103), &checkpoint_file(size));
+        let file = File::open(files.path(&checkpoint_file(size))).expect("a file");
         file.set_modified(SystemTime::UNIX_EPOCH + Duration::from_mins(25 * size)).expect("its time");
     }
 
