@@ -18,13 +18,15 @@ use super::owner::signer;
 
 on_both_stores!(audit_during_play_has_no_findings: slow);
 
-const HANDS: u64 = 50;
+const MIN_HANDS: u64 = 50;
+const MIN_AUDITS: u32 = 6;
 
-/// Plays `HANDS` hands at a new table. During each hand, a player deposits chips and adds them to their stack.
-async fn play_hands(store: Arc<dyn Store>, number: u16) {
+/// Plays at least `MIN_HANDS` hands at a new table, and goes on until `has_enough_audits`. During each hand, a player
+/// deposits chips and adds them to their stack.
+async fn play_hands(store: Arc<dyn Store>, number: u16, has_enough_audits: Arc<AtomicBool>) {
     let store = &*store;
-    let mut model = Model::with_players(store, number, &[10_000, 10_000, 10_000]).await;
-    for hand in 1..=HANDS {
+    let mut model = Model::with_players(store, number, &[1_000_000; 3]).await;
+    for hand in (1..=u64::MAX).take_while(|hand| *hand <= MIN_HANDS || !has_enough_audits.load(Ordering::Relaxed)) {
         model.commit(store, model.deal("deal")).await.expect("dealt");
         model.commit(store, model.deposit(1, &format!("deposit {hand}"), 10)).await.expect("deposited");
         let add = TableCommand::AddChips { player: model.player(1), chips: chips(10) };
@@ -37,7 +39,9 @@ async fn play_hands(store: Arc<dyn Store>, number: u16) {
 
 async fn audit_during_play_has_no_findings(db: &TestDb) {
     let store = db.store().await;
-    let tables: Vec<_> = (1..=3).map(|number| tokio::spawn(play_hands(Arc::clone(&store), number))).collect();
+    let has_enough_audits = Arc::new(AtomicBool::new(false));
+    let play = |number| tokio::spawn(play_hands(Arc::clone(&store), number, Arc::clone(&has_enough_audits)));
+    let tables: Vec<_> = (1..=3).map(play).collect();
 
     // Keep moving leaves from the queue to the log, and advancing the head, while the audits run.
     let log = Log::new(Arc::clone(&store), vec![signer(1)]);
@@ -59,6 +63,7 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
         assert_eq!(reconciled.findings, [], "after {hands} hands");
         audits_with_new_hands += u32::from(reconciled.progress.hands > hands);
         hands = reconciled.progress.hands;
+        has_enough_audits.store(audits_with_new_hands >= MIN_AUDITS, Ordering::Relaxed);
         baselines = assert_clean_audit(&*store, &baselines, Extent::New).await;
     }
 
@@ -68,7 +73,7 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
         table.await.expect("played");
     }
 
-    assert!(audits_with_new_hands > 5, "only {audits_with_new_hands} audits saw something new");
+    assert!(audits_with_new_hands >= MIN_AUDITS, "only {audits_with_new_hands} audits saw something new");
     assert_eq!(
         assert_clean_audit(&*store, &baselines, Extent::New).await,
         assert_clean_audit(&*store, &baselines, Extent::Full).await

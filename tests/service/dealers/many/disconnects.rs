@@ -77,7 +77,12 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
     let mut hung_up = 0;
     let mut committed_anyway = 0;
     // The numbers are request IDs, and start above those of the set-up.
-    for number in 100..100 + ACTS {
+    for number in 100..100 + 100 * ACTS {
+        // How often a caller hangs up in time depends on the machine.
+        if number >= 100 + ACTS && hung_up > 20 && committed_anyway > 0 {
+            break;
+        }
+
         let before = stored_position(&*store).await;
         let caller = Arc::clone(&dealer);
         let sent = request.clone();

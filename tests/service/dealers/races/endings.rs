@@ -27,41 +27,46 @@ async fn no_action_is_lost_when_a_hand_is_voided_concurrently() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(3, 51).await;
 
-    let mut tables = JoinSet::new();
-    for number in 1..=TABLES {
-        let dealers = [0, 1, 2].map(|member: usize| Arc::clone(&members[member].dealer));
-        tables.spawn(async move {
-            create_seated_table(&dealers[0], number, settled_at_once()).await;
-            let mut results = [ActionResults::default(), ActionResults::default()];
-            let mut dice = Dice::new(51, number.into());
-            let mut voided = 0;
+    // Who wins a race depends on the machine, so play at new tables until each case has occurred.
+    let (mut done, mut late, mut voided) = (0, 0, 0);
+    for first_table in (1..u8::MAX - TABLES).step_by(TABLES.into()) {
+        let mut tables = JoinSet::new();
+        for number in first_table..first_table + TABLES {
+            let dealers = [0, 1, 2].map(|member: usize| Arc::clone(&members[member].dealer));
+            tables.spawn(async move {
+                create_seated_table(&dealers[0], number, settled_at_once()).await;
+                let mut results = [ActionResults::default(), ActionResults::default()];
+                let mut dice = Dice::new(51, number.into());
+                let mut voided = 0;
 
-            for hand in 1..=HANDS {
-                deal(&dealers[usize::try_from(hand % 3).expect("small")], number, hand).await;
-                let [one, two] = &mut results;
-                let (mut first, mut second) = (Bots::new(hand), Bots::new(hand + 100));
-                let ((), (), is_voided) = tokio::join!(
-                    one.play(&dealers[0], table_id(number), hand, &mut first),
-                    two.play(&dealers[1], table_id(number), hand, &mut second),
-                    void_after(&dealers[2], number, hand, Duration::from_millis(dice.below(60))),
-                );
-                voided += u32::from(is_voided);
+                for hand in 1..=HANDS {
+                    deal(&dealers[usize::try_from(hand % 3).expect("small")], number, hand).await;
+                    let [one, two] = &mut results;
+                    let (mut first, mut second) = (Bots::new(hand), Bots::new(hand + 100));
+                    let ((), (), is_voided) = tokio::join!(
+                        one.play(&dealers[0], table_id(number), hand, &mut first),
+                        two.play(&dealers[1], table_id(number), hand, &mut second),
+                        void_after(&dealers[2], number, hand, Duration::from_millis(dice.below(60))),
+                    );
+                    voided += u32::from(is_voided);
+                }
+                (number, results, voided)
+            });
+        }
+
+        for (number, results, voids) in tables.join_all().await {
+            voided += voids;
+            for results in &results {
+                let (accepted, rejected) = results.check_records(&*members[0].store, table_id(number)).await;
+                done += accepted;
+                late += rejected;
             }
-            (number, results, voided)
-        });
-    }
-
-    let mut done = 0;
-    let mut late = 0;
-    let mut voided = 0;
-    for (number, results, voids) in tables.join_all().await {
-        voided += voids;
-        for results in &results {
-            let (accepted, rejected) = results.check_records(&*members[0].store, table_id(number)).await;
-            done += accepted;
-            late += rejected;
+        }
+        if done > 100 && late > 0 && voided > 0 {
+            break;
         }
     }
+
     println!("{done} actions done, {late} too late, {voided} hands voided");
     assert!(done > 100 && late > 0 && voided > 0, "{done} actions done, {late} too late, {voided} hands voided");
 
