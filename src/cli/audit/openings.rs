@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::source::{HandSource, SourceArgs};
 use crate::cli::args::database::Mode;
-use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::output::{advise, warn};
 use crate::pb;
 use crate::text::{escape_for_history, escape_line};
@@ -17,7 +17,7 @@ use crate::text::{escape_for_history, escape_line};
 Requires the auditor role. Prints one line for each opening, newest first. `by` is the name given in the request.
 `caller` is the name in the request's token or certificate, if the service authenticated the request.
 
-Exit codes: 0 all openings are listed, 1 a record is damaged, 2 wrong usage or no such table or hand,
+Exit codes: 0 all openings are listed, 2 a record is damaged, wrong usage, or no such table or hand,
 3 the service or the database is unavailable.")]
 pub(in crate::cli) struct OpeningsArgs {
     #[command(flatten)]
@@ -42,7 +42,7 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     for table in &damaged {
         warn(&format!("table {table} has a damaged record, so an opening may be missing"));
     }
-    Ok(if damaged.is_empty() { CLEAN } else { FINDING })
+    Ok(if damaged.is_empty() { CLEAN } else { UNUSABLE })
 }
 
 /// Prints the openings on all pages. Returns the number of openings, and the IDs of the tables with damaged records.
