@@ -141,25 +141,43 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
 /// Creates or replaces a file, durably. An existing file keeps its permissions, and stays intact until the new one is
 /// complete. The exceptions are links, pipes, devices and files in an unwritable folder, which are written in place.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    replace_with_mode(path, DEFAULT_MODE, bytes)
+}
+
+/// Like [`replace`], but the file is private. An existing file keeps its permissions only if they do not let everybody
+/// read it, because its owner may have shared it with a group.
+pub(super) fn replace_privately(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    replace_with_mode(path, PRIVATE_MODE, bytes)
+}
+
+fn replace_with_mode(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<()> {
     let old = path.symlink_metadata().ok();
     // Write through a link, pipe or device directly, because a rename would replace it.
     if old.as_ref().is_some_and(|old| !old.is_file()) || os::is_stream(path) {
         return write_in_place(path, bytes);
     }
 
-    let (pending, mut file) = match AtomicFile::create_replacement(path, DEFAULT_MODE) {
+    let (pending, mut file) = match AtomicFile::create_replacement(path, mode) {
         // Write in place, since the file may be writable even though its folder is not.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return write_in_place(path, bytes),
         created => created?,
     };
     if old.is_some() {
-        os::copy_permissions(path, &file, pending.temporary_path())?;
+        os::copy_owner(path, &file);
+        if !os::is_private(mode) || !is_readable_by_everybody(path)? {
+            os::copy_permissions(path, &file, pending.temporary_path())?;
+        }
     }
 
     file.write_all(bytes)?;
     file.sync_all()?;
     pending.temporary.persist(path)?;
     sync_parent_folder(path)
+}
+
+fn is_readable_by_everybody(path: &Path) -> io::Result<bool> {
+    const OTHERS_READ: u32 = 0o004;
+    Ok(os::file_mode(&File::open(path)?)? & OTHERS_READ != 0)
 }
 
 fn write_in_place(path: &Path, bytes: &[u8]) -> io::Result<()> {

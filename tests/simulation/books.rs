@@ -340,7 +340,11 @@ async fn check_current_books(client: &mut Client, currency: &str) {
     let request = pb::GetPeriodBooksRequest { currency: currency.into(), end_time, ..Default::default() };
 
     let summed = client.reports.get_period_books(request).await.expect("the books").into_inner();
-    let stored = client.reports.get_books(pb::GetBooksRequest { currency: currency.into() }).await.expect("the books");
+    let stored = client
+        .reports
+        .get_books(pb::GetBooksRequest { currency: currency.into(), ..Default::default() })
+        .await
+        .expect("the books");
 
     let pb::BooksRow { deposits, withdrawals, closing, .. } = summed.total.expect("a total");
     let pb::ChipBalances { in_wallets, at_seats, uncollected_rake, in_house_wallet, .. } = closing.expect("chips");
@@ -353,7 +357,8 @@ async fn check_current_books(client: &mut Client, currency: &str) {
             at_seats,
             uncollected_rake,
             in_house_wallet,
-            difference: 0
+            difference: 0,
+            ..Default::default()
         }
     );
 }

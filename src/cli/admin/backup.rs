@@ -8,11 +8,13 @@ use tempfile::TempPath;
 use crate::audit::{self, AuditResult, Progress, Report, Scope};
 use crate::cli::args::database;
 use crate::cli::args::log_keys::DefaultKeyFiles;
+use crate::cli::audit::deck_check::DeckCheckArgs;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
 use crate::evidence::{Checkpoint, Signer};
+use crate::fairness::SealingKeys;
 use crate::keyfile;
 use crate::store::sqlite::{self, BackupSummary, Schema, SqliteStore};
 use crate::store::{Store, StoreError};
@@ -25,9 +27,11 @@ use crate::world::World;
 The dealer can keep running. The copy is a single file that contains every command acknowledged before the backup began.
 It contains no keys, so this command lists the key files that you must also back up.
 
-Exit codes: 0 the copy was written and verified, 1 the copy was written but does not reconcile, 2 wrong usage, the
-output file exists or the database is damaged, 3 the database is unavailable or the disk is full. With exit code 2 or 3,
-no copy is written.")]
+The copy is checked as by `reconcile`, including its decks if their keys are found.
+
+Exit codes: 0 the copy was written and verified, 1 the copy was written but does not reconcile, or the deck keys cannot
+be used, 2 wrong usage, the output file exists or the database is damaged, 3 the database is unavailable or the disk is
+full. With exit code 2 or 3, no copy is written.")]
 pub(in crate::cli) struct BackupArgs {
     /// The SQLite database to copy, in the same format as for `serve`.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
@@ -37,6 +41,8 @@ pub(in crate::cli) struct BackupArgs {
     out: PathBuf,
     #[command(flatten)]
     keys: KeysConfig,
+    #[command(flatten)]
+    decks: DeckCheckArgs,
     #[command(flatten)]
     log_keys: LogKeysConfig,
 }
@@ -49,11 +55,20 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
             "{url}: this command copies SQLite files; for Postgres, use `pg_dump --format custom` or `pg_basebackup`"
         );
     };
+    args.decks.validate()?;
     database::warn_about_url(&url);
     database::check_readable(source).with_context(|| format!("database {url}"))?;
 
+    // Unusable keys must not prevent the backup.
+    let (keys, key_error) = match args.decks.load_keys(&url, &args.keys, false) {
+        Ok(keys) => (keys, None),
+        Err(error) => (None, Some(error)),
+    };
+    let has_keys = keys.is_some();
+    let scope = audit_scope(args, keys)?;
+
     let out = args.out.display();
-    let written = Box::pin(write_verified_copy(source, &args.out)).await;
+    let written = Box::pin(write_verified_copy(source, &args.out, &scope)).await;
     let (copied, report) = written.with_context(|| format!("database {url} was not copied to {out}"))?;
 
     say!("{url} was copied to {out}");
@@ -63,6 +78,9 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
             say!("checked: {records} records (tables: {tables}, hands: {hands}, wallets: {wallets})");
         }
         None => say!("not checked: the records, because the copy keeps the schema of an older version"),
+    }
+    if let Some(report) = &report {
+        print_deck_coverage(report, has_keys);
     }
     if let Some(warnings @ 1..) = report.as_ref().map(|report| report.coverage.warnings) {
         say!("warnings: {warnings}, which `razz-dealer reconcile` lists");
@@ -77,15 +95,48 @@ pub(in crate::cli) async fn run(args: &BackupArgs) -> anyhow::Result<u8> {
         say!("  {line}");
     }
 
-    if report.is_some_and(|report| !AuditResult::from(report).findings.is_empty()) {
-        warn(&format!("the copy does not reconcile: keep older backups, and run `razz-dealer reconcile` on {out}"));
-        return Ok(FINDING);
+    if let Some(error) = &key_error {
+        warn(&format_error_chain(error));
     }
-    Ok(CLEAN)
+    let has_findings = report.is_some_and(|report| !AuditResult::from(report).findings.is_empty());
+    if has_findings {
+        // No key file lies beside the copy.
+        let keys = if has_keys { " with --key-file" } else { "" };
+        warn(&format!(
+            "the copy does not reconcile: keep older backups, and run `razz-dealer reconcile` on {out}{keys}"
+        ));
+    }
+    Ok(if has_findings || key_error.is_some() { FINDING } else { CLEAN })
+}
+
+fn audit_scope(args: &BackupArgs, keys: Option<SealingKeys>) -> anyhow::Result<Scope> {
+    let require_all_decks = keys.is_some() && args.decks.requires_all_decks();
+    Ok(Scope { keys, require_all_decks, salt: World::system().random()?, ..Scope::default() })
+}
+
+fn print_deck_coverage(report: &Report, has_keys: bool) {
+    let opened = report.coverage.opened_decks;
+    let unopened = report.records.progress.hands.saturating_sub(opened);
+    if opened > 0 {
+        say!("checked: the decks (decks: {opened})");
+    }
+
+    if unopened > 0 && has_keys {
+        say!(
+            "not checked: the decks that the keys do not open (decks: {unopened}). If their key is lost for good, \
+             --require-all-decks=false accepts that"
+        );
+    } else if unopened > 0 {
+        say!("not checked: the decks, because no key was used (decks: {unopened})");
+    }
 }
 
 /// Copies the database to a temporary file, which is renamed to `out` only once it is complete, checked and synced.
-async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(BackupSummary, Option<Report>)> {
+async fn write_verified_copy(
+    source: &Path,
+    out: &Path,
+    scope: &Scope,
+) -> anyhow::Result<(BackupSummary, Option<Report>)> {
     check_output_name(out)?;
     // Do not create a missing folder, because it may be on a disk that is not mounted.
     if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
@@ -104,7 +155,7 @@ async fn write_verified_copy(source: &Path, out: &Path) -> anyhow::Result<(Backu
         copied => copied?,
     };
     let report = match copied.schema {
-        Schema::Current => Some(reconcile_copy(pending.temporary_path()).await?),
+        Schema::Current => Some(reconcile_copy(pending.temporary_path(), scope).await?),
         Schema::Older => None,
     };
 
@@ -130,10 +181,9 @@ fn check_output_name(out: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn reconcile_copy(path: &Path) -> anyhow::Result<Report> {
-    let scope = Scope { salt: World::system().random()?, ..Scope::default() };
+async fn reconcile_copy(path: &Path, scope: &Scope) -> anyhow::Result<Report> {
     let store = SqliteStore::open_reader(path).await?;
-    let (report, result) = Box::pin(audit::check(&store, &scope, &mut |_| {})).await;
+    let (report, result) = Box::pin(audit::check(&store, scope, &mut |_| {})).await;
     store.close().await;
     result?;
     Ok(report)

@@ -47,6 +47,14 @@ pub fn copy_permissions(from: &Path, to: &File, _path: &Path) -> io::Result<()> 
     to.set_permissions(fs::metadata(from)?.permissions())
 }
 
+/// Gives the file `to` the owner and group of `from`, as far as this user may. Otherwise one run by root would lock the
+/// owner out of a private file.
+pub fn copy_owner(from: &Path, to: &File) {
+    if let Ok(old) = fs::metadata(from) {
+        let _ = fchown(to, Some(old.uid()), Some(old.gid()));
+    }
+}
+
 /// Says that other users can access a file, and how to change that.
 pub fn describe_exposed_file(path: &Path, mode: u32) -> String {
     format!("{} is accessible to other users (mode {mode:04o}); run chmod 600 on it", path.display())

@@ -100,6 +100,9 @@ pub fn copy_permissions(from: &Path, _: &File, to: &Path) -> io::Result<()> {
     replace_acl(to, &wanted).map(drop)
 }
 
+/// The ACL alone decides who has access.
+pub const fn copy_owner(_from: &Path, _to: &File) {}
+
 fn read_acl(path: &Path) -> io::Result<LocalBox<SecurityDescriptor>> {
     GetSecurityInfo(&open_with_access(path, READ_CONTROL)?, SE_FILE_OBJECT, SecurityInformation::Dacl)
 }

@@ -31,15 +31,20 @@ impl StaffHistory {
 }
 
 /// Reads and replays the staff records. There are few of them, so even an incremental audit reads them all. Returns
-/// `None` if they cannot be read.
+/// `None` if an audit of one table may not read them.
 pub async fn replay_staff_records(
     inputs: &Inputs<'_>,
     findings: &mut Findings,
 ) -> Result<Option<StaffHistory>, StoreError> {
     let records = match read_staff_records(inputs, findings, 0).await {
-        // The database role is not allowed to read staff records. Tolerate this only if no earlier audit saw a
-        // staff record, because otherwise the error could hide that records were deleted.
-        Err(StoreError::Unusable(why)) if inputs.earlier.is_none_or(|earlier| earlier.staff.is_empty()) => {
+        // With only a warning, the house could hide play during a suspension by revoking a grant.
+        Err(StoreError::Unusable(why)) if inputs.scope.only.is_none() => {
+            return Err(StoreError::Unusable(format!(
+                "the staff records cannot be read, so suspensions and stops cannot be checked. The login needs SELECT \
+                 on all rows of staff_records: {why}"
+            )));
+        }
+        Err(StoreError::Unusable(why)) => {
             let what = format!("the staff records cannot be read: {why}");
             findings.warn(WarningKind::StaffRecordsNotChecked, &FindingLocation::default(), &what);
             return Ok(None);

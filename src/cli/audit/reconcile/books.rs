@@ -84,7 +84,7 @@ impl BooksArgs {
             bail!("--books needs the name of a file, because the standard output has the findings");
         }
         let name = format!("books file {}", escape_for_terminal(&path.to_string_lossy()));
-        AtomicFile::create(&path, files::DEFAULT_MODE)
+        AtomicFile::create(&path, files::PRIVATE_MODE)
             .with_context(|| format!("{name} cannot be created (choose a new name in a writable folder)"))?;
 
         let currency = self.currency.clone().unwrap_or_default();
@@ -139,7 +139,7 @@ impl BooksFile {
             csv += &csv_line(&cells.collect::<Vec<_>>());
         }
 
-        let file = AtomicFile::with_contents(path, files::DEFAULT_MODE, csv.as_bytes());
+        let file = AtomicFile::with_contents(path, files::PRIVATE_MODE, csv.as_bytes());
         file.and_then(AtomicFile::publish).with_context(|| format!("{name} cannot be written"))?;
 
         let others = describe_currencies(totals.keys().map(String::as_str).filter(|other| *other != currency.as_str()));

@@ -6,6 +6,7 @@ mod finding_hash;
 mod outcome;
 mod progress;
 mod saved_findings;
+mod serious_warnings;
 mod service;
 mod state;
 mod state_file;
@@ -22,16 +23,16 @@ use self::books::{BooksArgs, BooksFile};
 use self::checkpoints::Checkpoints;
 use self::outcome::CheckOutcome;
 use self::progress::ProgressMeter;
+use self::serious_warnings::ReportedWarnings;
 use self::service::check_via_service;
 use self::state::{CompletedRun, HouseIdentity, State};
 use self::state_file::StateFile;
+use super::deck_check::DeckCheckArgs;
 use crate::audit::{self, Extent, Progress, ReplayedBooks, Report, Scope};
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::{VerifierKeys, database, deck_keys, parse_table};
-use crate::cli::output::{format_error_chain, warn};
+use crate::cli::args::{VerifierKeys, database, parse_table};
 use crate::client::Address;
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig, parse_switch};
-use crate::fairness::SealingKeys;
 use crate::history::rfc3339;
 use crate::ledger::TableId;
 use crate::record::Micros;
@@ -40,19 +41,23 @@ use crate::world::World;
 
 /// Options of `reconcile` for checking a database directly.
 #[derive(Clone, Debug, clap::Args)]
-pub struct ReconcileArgs {
+struct ReconcileArgs {
     /// The database to check. The URL has the same format as for `serve`.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
-    pub database: String,
+    database: String,
     /// Postgres connection options.
     #[command(flatten)]
-    pub postgres: PostgresConfig,
+    postgres: PostgresConfig,
     /// Check only this table and its hands.
     #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
-    pub table: Option<TableId>,
+    table: Option<TableId>,
     /// Print one JSON object per line: one for each finding, and one for the summary.
     #[arg(long)]
-    pub json: bool,
+    json: bool,
+    /// Exit with code 4 if a warning needs a person, such as a withdrawal during a suspension, or a part that could not
+    /// be checked. With --state, each warning about a record does that only once.
+    #[arg(long, env = "RAZZ_FAIL_ON_WARNINGS", value_parser = parse_switch)]
+    fail_on_warnings: bool,
 }
 
 /// All options of `reconcile`.
@@ -75,7 +80,7 @@ Checks that:
 - the reports of rake, results and sessions match the records,
 - the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
 - no hand was dealt well inside a stop of play, which is only a warning,
-- with the deck keys, every deck matches its commitment, and no seed was used twice,
+- with the deck keys, every deck opens and matches its commitment, and no seed was used twice,
 - the schema has the expected tables, columns and unique keys, and hides no rows,
 - with --state, no staff record or stored time has changed, nothing was added to the books of an audited time, and the
   deck keys still open every deck that opened before.
@@ -90,8 +95,9 @@ If a finding has an explanation but cannot be fixed, run once with --acknowledge
 
 An SQLite file can be checked while a service is using it.
 
-Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint or state file that cannot be used, deck keys that
-open no deck, or a database or service that is not set up for this check, 3 the database or the service is unavailable."
+Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint, key or state file that cannot be used, a login that
+may not read the staff records, or a database or service that is not set up for this check, 3 the database or the
+service is unavailable, 4 with --fail-on-warnings, a warning needs a person."
 )]
 pub(in crate::cli) struct Options {
     // This field must come first, because parsing the other fields removes their values from `ArgMatches`.
@@ -113,13 +119,8 @@ pub(in crate::cli) struct Options {
     verifier_keys: VerifierKeys,
     #[command(flatten)]
     keys: KeysConfig,
-    /// Also check the decks, using the service's keys or the key file beside an SQLite database.
-    #[arg(long)]
-    check_decks: bool,
-    /// Like --check-decks, but decks that the keys do not open are a finding. Otherwise, a deck that was destroyed
-    /// before its first check can pass as "not checked".
-    #[arg(long, env = "RAZZ_REQUIRE_ALL_DECKS", value_parser = parse_switch)]
-    require_all_decks: bool,
+    #[command(flatten)]
+    decks: DeckCheckArgs,
     /// Check only what is new since the run that wrote this state file, verify that the log has only grown, and update
     /// the file. Keep the file where the house cannot modify it.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["connect", "table"])]
@@ -142,8 +143,9 @@ pub(in crate::cli) struct Options {
     books: BooksArgs,
 }
 
-const KEY_FILE_HELP: &str = "Decrypt each deck with the keys in this file, and compare it with its commitment. No \
-                             card is shown. Can be repeated. With --connect, the service uses its own keys";
+const KEY_FILE_HELP: &str = "Check the decks with the keys in this file. No card is shown. Can be repeated. The \
+                             default is the key file beside an SQLite database. With --connect, the service uses its \
+                             own keys";
 
 /// Lets `--key-file` and `--ca` accept an empty path. Their environment variables are shared with other commands, and
 /// an empty variable must not fail a check that does not need the file.
@@ -185,14 +187,6 @@ impl clap::Args for ExplicitOptions {
 }
 
 /// Reconciles, prints the findings, and returns the exit code.
-///
-/// # Errors
-/// If the database cannot be opened, or fails.
-pub async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
-    check_database(&args, &Checkpoints::default(), None, false, None, None).await
-}
-
-/// Like [`run`], but with all command-line options.
 pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     match (&options.connect, options.args.database.is_empty()) {
         (None, true) => anyhow::bail!(
@@ -203,6 +197,8 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
         }
         _ => {}
     }
+
+    options.decks.validate()?;
 
     let books = options.books.resolve(options.state.is_some() && !options.full)?;
     let extent = if options.full { Extent::Full } else { Extent::New };
@@ -221,33 +217,7 @@ pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
     if let Some(address) = &options.connect {
         return check_via_service(address, &options, &saved_checkpoints).await;
     }
-    let keys = options.deck_keys()?;
-    check_database(&options.args, &saved_checkpoints, keys, options.require_all_decks, saved, books).await
-}
-
-impl Options {
-    /// Whether the user explicitly requests a check of the decks.
-    const fn requires_deck_check(&self) -> bool {
-        self.check_decks || self.require_all_decks || self.typed.key_file
-    }
-
-    fn deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
-        if self.check_decks || self.require_all_decks {
-            let keys = deck_keys::available_keys(&DatabaseUrl::parse(&self.args.database)?, &self.keys)?;
-            let option =
-                if self.check_decks { "--check-decks" } else { "--require-all-decks (RAZZ_REQUIRE_ALL_DECKS)" };
-            let remedy = format!("{option} needs the deck keys: add --key-file, or the dealer's --config");
-            return keys.context(remedy).map(Some);
-        }
-        match deck_keys::configured_keys(&self.keys) {
-            // Keys in the environment are meant for `serve`, and this user may not be allowed to read them.
-            Err(error) if !self.requires_deck_check() => {
-                warn(&format!("the decks will not be checked: {}", format_error_chain(&error)));
-                Ok(None)
-            }
-            keys => keys,
-        }
-    }
+    check_database(&options, &saved_checkpoints, saved, books).await
 }
 
 /// The open state file, its contents, and the options that apply only with `--state`.
@@ -260,14 +230,15 @@ struct StateContext {
 }
 
 async fn check_database(
-    args: &ReconcileArgs,
+    options: &Options,
     external: &Checkpoints,
-    keys: Option<SealingKeys>,
-    require_all_decks: bool,
     saved: Option<StateContext>,
     books_file: Option<BooksFile>,
 ) -> anyhow::Result<u8> {
+    let args = &options.args;
     let url = DatabaseUrl::parse(&args.database)?;
+    let keys = options.decks.load_keys(&url, &options.keys, options.typed.key_file)?;
+    let require_all_decks = keys.is_some() && options.decks.requires_all_decks();
     let scope = Scope {
         only: args.table,
         checkpoints: external.heads(),
@@ -295,7 +266,7 @@ async fn check_database(
         if let Some(file) = &books_file {
             books = Some(file.begin(&*store).await?);
         }
-        check_store(&*store, &url, &scope, saved, books.as_ref(), &mut outcome).await
+        check_store(&*store, args, &url, &scope, saved, books.as_ref(), &mut outcome).await
     };
     let result = Box::pin(check).await;
     if result.is_err() {
@@ -329,13 +300,14 @@ async fn check_database(
     if let Some((file, books)) = books_file.zip(books) {
         file.finish(books, outcome.findings.is_empty(), &outcome.currencies)?;
     }
-    Ok(code)
+    Ok(outcome.serious_warnings.report(code))
 }
 
 /// Runs the audit, and updates the state file if there is one. Stores the findings in `outcome`, even if the audit
 /// fails partway. Returns the result of [`State::has_lost_reports`].
 async fn check_store(
     store: &dyn Store,
+    args: &ReconcileArgs,
     url: &DatabaseUrl,
     scope: &Scope,
     saved: Option<StateContext>,
@@ -352,6 +324,7 @@ async fn check_store(
         let (report, result) = meter.show_during(check).await;
         *outcome = CheckOutcome::from_report(&report);
         result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
+        outcome.select_serious_warnings(args, &ReportedWarnings::new());
         // Without a state file, no earlier check is known to have compared the reports.
         return Ok(false);
     };
@@ -375,6 +348,12 @@ async fn check_store(
     let acknowledge_result = state.findings.acknowledge(&acknowledge, &reason, &run);
     state.record_completed_run(run, outcome);
     acknowledge_result.with_context(|| format!("{} is unchanged", file.name))?;
+
+    // Findings decide the exit code, so their run does not count as a report of its warnings.
+    outcome.select_serious_warnings(args, &state.reported_warnings);
+    if outcome.findings.is_empty() {
+        outcome.serious_warnings.mark_reported(&mut state.reported_warnings);
+    }
 
     file.save(&state)?;
     Ok(state.has_lost_reports(extent, outcome))

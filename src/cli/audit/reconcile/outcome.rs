@@ -8,9 +8,11 @@ use tracing::Level;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::saved_findings::{MAX_FINDINGS, is_about_lost_decks};
+use super::saved_findings::{MAX_FINDINGS, is_about_lost_decks, is_about_unchecked_decks};
+use super::serious_warnings::{ReportedWarnings, SeriousWarnings};
 use crate::audit::{Extent, Report, SEED_DAYS, is_about_schema};
 use crate::cli::exit::{CLEAN, FINDING};
+use crate::cli::output::warn;
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
 use crate::record::Micros;
@@ -19,6 +21,9 @@ use crate::text::{escape_for_terminal, escape_json};
 use crate::{grpc, pb};
 
 const OLDER_FILE: &str = "the state file is from an older version, and protects them only after its next full check";
+
+const UNOPENED_DECKS_ADVICE: &str = "some decks do not open with these keys. `razz-dealer keys list` shows which keys \
+    they need. If a key is lost for good, acknowledge the finding with --state, or add --require-all-decks=false";
 
 /// The findings, warnings and totals of one run of `reconcile`.
 #[derive(Default)]
@@ -29,6 +34,8 @@ pub(super) struct CheckOutcome {
     pub warning_codes: Vec<i32>,
     /// The number of warnings for each code. Empty only if the service is too old to send codes.
     pub warning_counts: Vec<pb::WarningCount>,
+    /// Empty without `--fail-on-warnings`.
+    pub serious_warnings: SeriousWarnings,
     pub summary: pb::ReconcileSummary,
     pub records: u64,
     pub has_opened_deck: bool,
@@ -158,7 +165,7 @@ fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_
 }
 
 /// Returns the name of a warning's code in JSON. A newer service can send a code that this program does not know.
-fn warning_code_name(code: i32) -> String {
+pub(super) fn warning_code_name(code: i32) -> String {
     let name = pb::WarningCode::try_from(code).map_or("UNKNOWN", |code| code.as_str_name());
     name.trim_start_matches("WARNING_CODE_").to_lowercase()
 }
@@ -178,6 +185,12 @@ impl CheckOutcome {
             chips: report.records.chips,
             currencies: report.currencies.clone(),
             ..CheckOutcome::default()
+        }
+    }
+
+    pub fn select_serious_warnings(&mut self, args: &ReconcileArgs, reported: &ReportedWarnings) {
+        if args.fail_on_warnings {
+            self.serious_warnings = SeriousWarnings::select(self, reported);
         }
     }
 
@@ -206,6 +219,7 @@ impl CheckOutcome {
             );
             self.findings.push(pb::Finding { r#type: pb::FindingType::Deck.into(), text, ..pb::Finding::default() });
             summary.finding_count += 1;
+            warn(UNOPENED_DECKS_ADVICE);
         }
     }
 
@@ -217,6 +231,10 @@ impl CheckOutcome {
                 self.format_finding(finding)
             };
             say!("{}", mark_for_stdout(Level::ERROR, &line));
+        }
+
+        if self.findings.iter().any(is_about_unchecked_decks) {
+            warn(UNOPENED_DECKS_ADVICE);
         }
     }
 

@@ -262,7 +262,7 @@ fn is_about_signature(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Log && finding.text.contains(FALSE_SIGNATURE)
 }
 
-fn is_about_unchecked_decks(finding: &pb::Finding) -> bool {
+pub(super) fn is_about_unchecked_decks(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Deck && finding.text.contains(UNCHECKED_DECKS)
 }
 

@@ -6,6 +6,7 @@ use super::Options;
 use super::checkpoints::Checkpoints;
 use super::outcome::CheckOutcome;
 use super::progress::ProgressMeter;
+use super::serious_warnings::ReportedWarnings;
 use super::unfinished::explain_failure;
 use crate::client::{self, Address, Client};
 use crate::pb;
@@ -17,7 +18,7 @@ pub(super) async fn check_via_service(
 ) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
         table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        check_decks: options.requires_deck_check() || !options.keys.key_file.is_empty(),
+        check_decks: options.decks.is_enabled(),
         ..checkpoints.build_request()
     };
     let check_decks = request.check_decks;
@@ -27,7 +28,7 @@ pub(super) async fn check_via_service(
     let mut outcome = CheckOutcome::default();
     let read = read_until_summary(&mut client, address, request, &progress_bar, &mut outcome);
     let mut result = progress_bar.show_during(read).await;
-    if options.require_all_decks
+    if options.decks.requires_all_decks()
         && let Ok(Some(summary)) = &mut result
     {
         outcome.report_unopened_decks(summary);
@@ -42,7 +43,8 @@ pub(super) async fn check_via_service(
 
     let chips = summary.total_chips.into();
     let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);
-    let outcome = CheckOutcome { summary, has_opened_deck, chips, ..outcome };
+    let mut outcome = CheckOutcome { summary, has_opened_deck, chips, ..outcome };
+    outcome.select_serious_warnings(&options.args, &ReportedWarnings::new());
     let code = outcome.print_summary(&options.args, checkpoints, check_decks);
     outcome.ensure_keys_fit(check_decks)?;
 
@@ -57,7 +59,7 @@ pub(super) async fn check_via_service(
         let cause = "the service is too old, or they do not fit into one request: use --database";
         checkpoints.ensure_check_can_pass(&outcome.summary, cause)?;
     }
-    Ok(code)
+    Ok(outcome.serious_warnings.report(code))
 }
 
 /// Runs the check on the service, and collects its responses in `outcome`. Returns `None` if the stream ends without a
@@ -94,6 +96,7 @@ async fn read_until_summary(
 fn has_ignored_checks(outcome: &CheckOutcome, options: &Options, checkpoints: &Checkpoints) -> bool {
     let compared_checkpoints = outcome.summary.coverage.map_or(0, |coverage| coverage.checkpoint_count);
     let has_ignored_checkpoints = compared_checkpoints == 0 && !checkpoints.verified.is_empty();
-    let has_ignored_decks = outcome.summary.coverage.is_none() && options.requires_deck_check();
+    let has_ignored_decks =
+        outcome.summary.coverage.is_none() && (options.decks.is_demanded() || options.typed.key_file);
     has_ignored_checkpoints || has_ignored_decks
 }

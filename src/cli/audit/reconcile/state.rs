@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::outcome::{CheckOutcome, EarlierRuns};
 use super::saved_findings::SavedFindings;
+use super::serious_warnings::ReportedWarnings;
 use crate::audit::{Baselines, Extent, Scope};
 use crate::evidence::{Checkpoint, TreeHash};
 use crate::record::Micros;
@@ -20,6 +21,7 @@ pub(super) struct State {
     pub has_compared_reports: bool,
     pub baselines: Baselines,
     pub findings: SavedFindings,
+    pub reported_warnings: ReportedWarnings,
 }
 
 /// Identifies the house that a state file belongs to. One matching field is enough, because a new key can change the

@@ -14,6 +14,7 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::saved_findings::SavedFinding;
+use super::serious_warnings::ReportedWarnings;
 use super::state::{HouseIdentity, State};
 use crate::audit::{
     CHECKS_VERSION, ClosedBooks, Extent, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion,
@@ -43,6 +44,8 @@ enum Line {
         has_compared_reports: bool,
         #[serde(default)]
         has_checked_schema: bool,
+        #[serde(default, skip_serializing_if = "ReportedWarnings::is_empty")]
+        reported_warnings: ReportedWarnings,
         leaves: u64,
         subtrees: Vec<String>,
         /// By table ID. This is in the header because versions up to 0.4.0 ignore an unknown field, but reject an
@@ -89,7 +92,7 @@ impl StateFile {
             }
 
             // Create and discard a temporary file, to find out before the audit whether the state can be saved.
-            AtomicFile::create_replacement(&path, files::DEFAULT_MODE)
+            AtomicFile::create_replacement(&path, files::PRIVATE_MODE)
                 .context("the file cannot be written (choose a path in a writable folder)")?;
             let lock = acquire_lock(&path.with_added_extension("lock"), &name)
                 .await
@@ -111,7 +114,7 @@ impl StateFile {
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
-        let saved = files::replace(&self.path, encode(state)?.as_bytes());
+        let saved = files::replace_privately(&self.path, encode(state)?.as_bytes());
         saved.with_context(|| format!("{} cannot be saved", self.name))
     }
 }
@@ -136,7 +139,7 @@ async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
 }
 
 fn encode(
-    State { house, last_full_check, has_compared_reports, baselines, findings }: &State,
+    State { house, last_full_check, has_compared_reports, baselines, findings, reported_warnings }: &State,
 ) -> serde_json::Result<String> {
     let header = Line::RazzAuditState {
         checks: CHECKS_VERSION,
@@ -144,6 +147,7 @@ fn encode(
         last_full_check: last_full_check.clone(),
         has_compared_reports: *has_compared_reports,
         has_checked_schema: baselines.has_checked_schema,
+        reported_warnings: reported_warnings.clone(),
         leaves: baselines.log.size(),
         subtrees: baselines.log.subtrees().iter().map(ToString::to_string).collect(),
         decks: Some(baselines.opened_decks.iter().map(|(id, decks)| (id.to_string(), decks.clone())).collect()),
@@ -180,6 +184,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
         last_full_check,
         has_compared_reports,
         has_checked_schema,
+        reported_warnings,
         leaves,
         subtrees,
         decks,
@@ -195,7 +200,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
          and this program has version {CHECKS_VERSION}: add --full"
     );
 
-    let mut state = State { house, last_full_check, has_compared_reports, ..State::default() };
+    let mut state = State { house, last_full_check, has_compared_reports, reported_warnings, ..State::default() };
     state.baselines.has_checked_schema = has_checked_schema;
     state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
 

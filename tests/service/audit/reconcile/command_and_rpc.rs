@@ -96,8 +96,8 @@ fn non_database_files_are_rejected_and_left_unchanged() {
 async fn reconcile_rpc_returns_findings_and_summary() {
     let played = PlayedDb::new().await;
     let path = played.copy();
-    let serve = ServeProcess::start(&path);
     assert_exit(&reconcile(&path, &[]), 0, &[]);
+    let serve = ServeProcess::start(&path);
 
     let (findings, summary) = reconcile_by_rpc(&serve, "").await.expect("an answer");
     assert_eq!(findings, []);

@@ -220,7 +220,7 @@ async fn service_gets_the_alarm_even_if_other_checkpoints_fill_the_request() {
             write_file(folder.0.path(), &format!("{size:020}.checkpoint"), &pad(sign(honest.head(size)), 4_000));
         }
 
-        let ended = folder.pass_to(&["reconcile", "--connect", &serve.addr().to_string()], run);
+        let ended = folder.pass_to(&["reconcile", "--connect", &serve.addr().to_string(), "--check-decks=false"], run);
 
         assert_exit(&ended, code, &[words, "confirming 21 of 21 leaves"]);
     }

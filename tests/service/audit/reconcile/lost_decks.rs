@@ -18,6 +18,8 @@ use super::owner::{history, step};
 use super::service::run_with_env;
 use super::state::AuditedDb;
 
+const LENIENT: &str = "--require-all-decks=false";
+
 impl AuditedDb {
     fn key_file(&self, keys: &[u8]) -> String {
         let lines = keys
@@ -28,13 +30,14 @@ impl AuditedDb {
         path
     }
 
+    /// Runs a full check that accepts a deck that has never opened.
     fn check_all_decks(&self, keys: &[u8]) -> RunOutput {
-        self.check(&["--full", "--check-decks", "--key-file", &self.key_file(keys)])
+        self.check(&["--full", LENIENT, "--key-file", &self.key_file(keys)])
     }
 
     /// Runs a check that requires all decks, and has only key 1.
     fn require_decks(&self, more: &[&str]) -> RunOutput {
-        self.check(&[&["--require-all-decks", "--key-file", &self.key_file(&[1])], more].concat())
+        self.check(&[&["--key-file", &self.key_file(&[1])], more].concat())
     }
 
     /// Checks that `found` fails because of `count` decks with key 9, and that acknowledging this lets a check pass.
@@ -146,9 +149,9 @@ async fn counts_in_a_released_state_file_reveal_lost_decks() {
 async fn keys_that_open_no_deck_fail_the_check() {
     let mut audited = AuditedDb::new().await;
     let error = "the deck keys opened none of the decks";
-    let wrong = ["--key-file", &audited.key_file(&[2])];
+    let wrong = [LENIENT, "--key-file", &audited.key_file(&[2])];
 
-    assert_exit(&run(&["reconcile", "--database", &audited.owner.url(), wrong[0], wrong[1]]), 2, &[error]);
+    assert_exit(&run(&[&["reconcile", "--database", &audited.owner.url()], &wrong[..]].concat()), 2, &[error]);
     assert_exit(&audited.check(&wrong), 2, &[error]);
     // There is no new deck to try.
     assert_exit(&audited.check(&wrong), 0, &[]);
@@ -167,7 +170,10 @@ async fn required_deck_that_never_opened_is_a_finding() {
     let [url, keys, table] = [audited.owner.url(), audited.key_file(&[1]), table_id(1).to_string()];
     let finding = unchecked(9, 2);
     // Each case has the value of the variable, more options, the exit code and a part of the output.
-    let cases: [(&str, &[&str], _, &str); 5] = [
+    let cases: [(&str, &[&str], _, &str); 8] = [
+        ("", &["--key-file", &keys], 1, &finding),
+        ("", &["--key-file", &keys, "--check-decks=false"], 0, "not checked: 3 decks"),
+        ("1", &["--check-decks=false"], 2, "conflicts with --require-all-decks"),
         ("0", &["--key-file", &keys], 0, "not checked: 2 decks"),
         ("1", &["--key-file", &keys], 1, &finding),
         ("1", &["--key-file", &keys, "--table", &table], 1, &finding),
@@ -183,6 +189,39 @@ async fn required_deck_that_never_opened_is_a_finding() {
 }
 
 #[tokio::test]
+async fn reconcile_and_backup_use_the_key_beside_the_database() {
+    let mut audited = AuditedDb::new().await;
+    let url = audited.owner.url();
+    let beside = format!("{}.key", url.trim_start_matches("sqlite:"));
+    // Each case has the key of the first deck, the mode of the key file, an option, the exit codes of `reconcile` and
+    // `backup`, and a part of both outputs.
+    let cases: [(u8, Option<u32>, &[&str], _, _); 6] = [
+        (9, None, &[], [0, 0], "not checked: "),
+        (1, Some(0o600), &[], [0, 0], "checked: "),
+        (9, Some(0o600), &[], [1, 1], LENIENT),
+        (9, Some(0o600), &[LENIENT], [0, 0], "not checked: "),
+        (1, Some(0o644), &[], [2, 1], "chmod 600"),
+        (9, Some(0o644), &["--check-decks=false"], [0, 0], "not checked: "),
+    ];
+
+    for (number, (key, mode, more, codes, words)) in cases.into_iter().enumerate() {
+        audited.encrypt_decks([key, 1, 1]).await;
+        if let Some(mode) = mode {
+            fs::copy(audited.key_file(&[1]), &beside).expect("copied");
+            fs::set_permissions(&beside, fs::Permissions::from_mode(mode)).expect("its mode");
+        }
+        let copy = audited.folder.path().join(format!("{number}.db"));
+
+        let reconciled = run(&[&["reconcile", "--database", &url], more].concat());
+        let copied = run(&[&["backup", "--database", &url, "--out", copy.to_str().expect("a path")], more].concat());
+
+        assert_exit(&reconciled, codes[0], &[words]);
+        assert_exit(&copied, codes[1], &[words]);
+        assert!(copy.exists(), "case {number}");
+    }
+}
+
+#[tokio::test]
 async fn required_deck_that_a_service_cannot_open_is_a_finding() {
     for (key, code, words) in [(1, 0, "\nchecked: 3 decks"), (9, 1, "database: 1 deck could not be checked")] {
         let mut audited = AuditedDb::new().await;
@@ -191,7 +230,7 @@ async fn required_deck_that_a_service_cannot_open_is_a_finding() {
         serve.args(["--database", &audited.owner.url(), "--key-file", &audited.key_file(&[1])]);
         let serve = ServeProcess::spawn(serve);
 
-        let ended = run(&["reconcile", "--connect", &serve.addr().to_string(), "--require-all-decks"]);
+        let ended = run(&["reconcile", "--connect", &serve.addr().to_string()]);
 
         assert_exit(&ended, code, &[words, &format!("chips: {code} finding")]);
     }

@@ -78,10 +78,10 @@ async fn damaged_rows_are_reported_on_postgres() {
     }
 }
 
-/// The owner could otherwise hide the deletion of a staff record by revoking the right to read it.
+/// The owner could otherwise hide play during a suspension by revoking the right to read the staff records.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn unreadable_staff_records_are_tolerated_only_if_no_audit_has_seen_one() {
+async fn audit_of_the_database_fails_if_it_may_not_read_the_staff_records() {
     let database = Database::create().await;
     let store = database.store().await;
     let scope = Scope::default();
@@ -91,14 +91,13 @@ async fn unreadable_staff_records_are_tolerated_only_if_no_audit_has_seen_one() 
     let with_record = assert_clean_audit(&*store, &Baselines::default(), Extent::Full).await;
     run(&database.owner_url(), "REVOKE SELECT ON staff_records FROM razz_dealer").await;
 
-    let (plain, plain_end) = check(&*store, &scope, &mut |_| {}).await;
-    let (first, first_end) = check_since(&*store, &scope, &Baselines::default(), Extent::Full, &mut |_| {}).await;
+    let (_, plain_end) = check(&*store, &scope, &mut |_| {}).await;
+    let (_, first_end) = check_since(&*store, &scope, &Baselines::default(), Extent::Full, &mut |_| {}).await;
     let (_, later_end) = check_since(&*store, &scope, &with_record, Extent::Full, &mut |_| {}).await;
     store.close().await;
 
-    assert_eq!((plain_end.err(), first_end.err()), (None, None));
-    for warnings in [plain.warnings, first.warnings] {
-        assert!(findings_match(&warnings, &["database: the staff records cannot be read"]), "{warnings:#?}");
+    for error in [plain_end.err(), first_end.err(), later_end.err()] {
+        let names_remedy = matches!(&error, Some(StoreError::Unusable(why)) if why.contains("needs SELECT"));
+        assert!(names_remedy, "{error:?}");
     }
-    assert!(matches!(&later_end, Err(StoreError::Unusable(why)) if why.contains("staff_records")), "{later_end:?}");
 }

@@ -55,9 +55,9 @@ async fn remote_and_direct_reconcile_print_the_same_output() {
     crate::reports::compare::wait_for_reports(&mut serve.client().await).await;
 
     let cases: [(&[&str], &str); 4] = [
-        (&[], "not checked: 2 decks: no --key-file was given\n"),
-        (&["--json"], r#""hand_number":1"#),
-        (&["--checkpoint", &checkpoint, "--verifier-key", &key], "confirming 21 of 21 leaves\n"),
+        (&["--check-decks=false"], "not checked: 2 decks: no --key-file was given\n"),
+        (&["--json", "--key-file", &keys], r#""hand_number":1"#),
+        (&["--checkpoint", &checkpoint, "--verifier-key", &key, "--key-file", &keys], "confirming 21 of 21 leaves\n"),
         (&["--key-file", &keys], "\nchecked: 2 decks\n"),
     ];
 

@@ -125,6 +125,33 @@ async fn finding_persists_until_full_check_confirms_repair() {
 }
 
 #[tokio::test]
+async fn state_file_is_private_unless_its_owner_has_shared_it_with_a_group() {
+    let audited = AuditedDb::new().await;
+    let mode = || fs::metadata(&audited.state).expect("the file").permissions().mode() & 0o777;
+    assert_eq!(mode(), 0o600);
+
+    for (before, after) in [(0o644, 0o600), (0o640, 0o640)] {
+        fs::set_permissions(&audited.state, fs::Permissions::from_mode(before)).expect("its mode");
+
+        assert_exit(&audited.check(&[]), 0, &[]);
+
+        assert_eq!(mode(), after);
+    }
+}
+
+#[tokio::test]
+async fn books_file_is_private() {
+    let owner = DbOwner::sqlite().await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let books = folder.path().join("books.csv").display().to_string();
+
+    let ended = run(&["reconcile", "--database", &owner.url(), "--books", &books, "--day", "2020-01-01"]);
+
+    assert_exit(&ended, 0, &[]);
+    assert_eq!(fs::metadata(&books).expect("the file").permissions().mode() & 0o777, 0o600);
+}
+
+#[tokio::test]
 async fn deck_finding_clears_only_after_all_decks_are_checked() {
     let mut audited = AuditedDb::new().await;
     let path = audited.folder.path().join("deck.key");
@@ -142,7 +169,8 @@ async fn deck_finding_clears_only_after_all_decks_are_checked() {
     let [old, new] = [1, 2].map(|byte| sealing_key(byte).id().to_string().to_uppercase());
     let hide = format!("key_id = x'{new}', sealed = unhex(replace(hex(sealed), '{old}', '{new}'))");
     audited.owner.run(&format!("UPDATE hands SET {hide} WHERE number = 2")).await;
-    assert_exit(&audited.check(&full_with_key), 1, &["checked: 2 decks\n", "run --full with the keys of all decks)"]);
+    let lenient = [&full_with_key[..], &["--require-all-decks=false"]].concat();
+    assert_exit(&audited.check(&lenient), 1, &["checked: 2 decks\n", "run --full with the keys of all decks)"]);
 
     audited.owner.write_and_sign(&audited.honest).await;
     assert_exit(&audited.check(&full_with_key), 0, &[]);

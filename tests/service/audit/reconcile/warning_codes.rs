@@ -9,6 +9,7 @@ use support::command::{RunOutput, ServeProcess, run};
 use support::forged_db::{ForgedDb, Operation, Step};
 use support::model::player;
 
+use super::command_and_rpc::assert_exit;
 use super::owner::{DbOwner, FIXED_START, history, step};
 use super::service::reconcile_with_response;
 
@@ -96,12 +97,55 @@ async fn each_anomaly_has_its_own_code() {
         owner.run(&format!("DELETE FROM staff_records; {sql}")).await;
 
         let summary = reconcile("--database", &owner.url());
+        let strict = run(&["reconcile", "--database", &owner.url(), "--fail-on-warnings"]);
 
+        assert_exit(&strict, if code.ends_with("stored_late") { 0 } else { 4 }, &[words]);
         assert_eq!(counted_codes(&summary), [code].into(), "{summary}");
         assert_eq!(summary["warning_counts"][code], summary["warning_count"], "{summary}");
         assert_eq!(listed_codes(&summary)[0], code, "{summary}");
         assert!(summary["warnings"][0].as_str().is_some_and(|text| text.contains(words)), "{summary}");
     }
+}
+
+#[tokio::test]
+async fn warning_about_a_record_fails_one_run_of_a_state_file() {
+    let mut owner = DbOwner::sqlite().await;
+    owner.start = FIXED_START;
+    let withdrawal = |id| Step { id, operation: Operation::Deposit(player("cy"), -50) };
+    let steps =
+        [Step { id: 100, operation: Operation::Deposit(player("cy"), 300) }, withdrawal(40_000), withdrawal(50_000)];
+    let freeze = staff_records_sql(&owner, &[("freeze", "cy", 10), ("reinstate", "cy", 90)]);
+    let folder = tempfile::tempdir().expect("a folder");
+    let [url, state] = [owner.url(), folder.path().join("state").display().to_string()];
+
+    // Each run has the number of steps in the database, its options and its exit code.
+    let runs: [(usize, &[&str], i32); 5] = [
+        (2, &["--full"], 0),
+        (2, &["--full", "--fail-on-warnings"], 4),
+        (2, &["--full", "--fail-on-warnings"], 0),
+        (3, &["--fail-on-warnings"], 4),
+        (3, &["--full", "--fail-on-warnings"], 0),
+    ];
+    for (count, options, code) in runs {
+        owner.write_and_sign(&owner.books(&steps[..count])).await;
+        owner.run(&format!("DELETE FROM staff_records; {freeze}")).await;
+
+        let ended = run(&[&["reconcile", "--database", &url, "--state", &state], options].concat());
+
+        assert_exit(&ended, code, &["cy withdrew"]);
+        assert_eq!(ended.err.matches("investigate this warning").count(), usize::from(code == 4), "{}", ended.err);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn part_that_was_not_checked_fails_on_warnings() {
+    let count = pb::WarningCount { code: pb::WarningCode::SchemaNotChecked.into(), count: 1 };
+    let summary = Some(pb::ReconcileSummary::default());
+    let response = pb::ReconcileResponse { summary, warning_counts: vec![count], ..pb::ReconcileResponse::default() };
+
+    let ended = reconcile_with_response(response, &["--fail-on-warnings"]).await;
+
+    assert_exit(&ended, 4, &["investigate this warning: schema_not_checked"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
