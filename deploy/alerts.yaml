@@ -249,6 +249,15 @@ groups:
           summary: The audit {{ or $labels.cronjob $labels.name }} has findings, or could not check the records.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditfails
 
+      # Kubernetes does not report a job's exit code. There such a warning fails the job, and RazzAuditFails fires.
+      - alert: RazzAuditWarns
+        expr: razz_audit_warned == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The audit {{ $labels.name }} has a warning that needs a person.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditwarns
+
       # For a job that never ran, the time counts from its installation.
       - alert: RazzAuditOverdue
         expr: |
@@ -265,10 +274,10 @@ groups:
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzauditoverdue
 
       - alert: RazzLogWatcherAlarm
-        expr: razz_log_watcher_alarms > 0
+        expr: razz_log_watcher_alarms > 0 or razz_log_watcher_incomparable_files > 0
         labels: {severity: critical}
         annotations:
-          summary: The log watcher on {{ $labels.instance }} has seen a log that does not continue its checkpoints.
+          summary: The log watcher on {{ $labels.instance }} has a checkpoint that does not fit the house's log.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzlogwatcheralarm
 
       # The watcher writes its file after each completed check, even if the room is idle.

@@ -49,7 +49,14 @@ tests:
       - {series: 'razz_audit_failed{instance="well", name="razz-audit-nightly.service"}', values: 0x24}
       - {series: 'razz_audit_failed{instance="night-failed", name="razz-audit-nightly.service"}', values: 1x24}
       - {series: 'razz_audit_failed{instance="rebooted", name="razz-audit-nightly.service"}', values: 1x24}
+      - {series: 'razz_audit_warned{instance="well", name="razz-audit-nightly.service"}', values: 0x24}
+      - {series: 'razz_audit_warned{instance="warned", name="razz-audit-nightly.service"}', values: 0x12 1x11}
+      - {series: 'razz_audit_warned{instance="run-again", name="razz-audit-monthly.service"}', values: 1x12 0x11}
       - {series: 'razz_log_watcher_alarms{instance="well"}', values: 0x24}
+      - {series: 'razz_log_watcher_incomparable_files{instance="well"}', values: 0x24}
+      - {series: 'razz_log_watcher_alarms{instance="other-log"}', values: 0x24}
+      - {series: 'razz_log_watcher_incomparable_files{instance="other-log"}', values: 0x12 1x11}
+      - {series: 'razz_log_watcher_incomparable_files{instance="fork"}', values: 1x24}
       - {series: 'node_textfile_mtime_seconds{instance="well", file="/x/razz-log-watcher.prom"}', values: 0+300x24}
       - {series: 'razz_log_watcher_alarms{instance="fork"}', values: 0x12 1x11}
       - {series: 'node_textfile_mtime_seconds{instance="expired", file="/x/razz-log-watcher.prom"}', values: 3600x24}
@@ -60,6 +67,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="RazzAuditFails", instance="rebooted"}', value: 1}
           - {labels: '{alertname="RazzLogWatcherAlarm", instance="fork"}', value: 1}
+          - {labels: '{alertname="RazzLogWatcherAlarm", instance="other-log"}', value: 1}
+          - {labels: '{alertname="RazzAuditWarns", instance="warned"}', value: 1}
           - {labels: '{alertname="RazzLogWatcherStalled", instance="expired"}', value: 1}
           - {labels: '{alertname="RazzAuditUnmonitored", instance="no-watcher"}', value: 1}
           - {labels: '{alertname="RazzAuditFails", instance="night-failed"}', value: 1}
