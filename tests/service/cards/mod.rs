@@ -5,5 +5,6 @@ mod deals;
 mod entropy;
 mod keys;
 mod leaks;
+mod missing_key;
 mod sealed;
 mod table_manager;

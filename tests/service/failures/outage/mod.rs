@@ -1,6 +1,7 @@
 //! Tests for a database that is unreachable, slow, unresponsive or behind a pooler. The caller must get the right error
 //! in time, and the service must recover automatically afterwards.
 
+mod default_sslmode;
 mod login;
 mod misconfigured;
 pub mod pooler;

@@ -39,6 +39,13 @@ impl TlsPostgres {
         TlsPostgres { fleet, cluster }
     }
 
+    /// Starts a server that declines TLS.
+    pub async fn start_without_tls() -> TlsPostgres {
+        let cluster = Cluster::start();
+        std::fs::create_dir(cluster.folder().join("tls")).expect("a folder");
+        TlsPostgres { fleet: Fleet::with_database(cluster.create_database().await), cluster }
+    }
+
     pub fn path(&self, name: &str) -> PathBuf {
         self.cluster.folder().join("tls").join(name)
     }

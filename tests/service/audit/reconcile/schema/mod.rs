@@ -4,6 +4,7 @@
 mod keys;
 mod postgres;
 mod postgres_honest;
+mod row_security;
 mod sqlite;
 
 use razz_dealer::store::Store;

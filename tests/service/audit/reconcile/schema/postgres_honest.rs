@@ -12,6 +12,7 @@ use support::pooler::Pooler;
 use support::wait::eventually;
 
 use super::keys::assert_retried_payment_is_booked_once;
+use super::row_security::{create_exempt_login, try_to_serve};
 use super::{assert_passes, assert_schema_findings, create_played_database, reconcile};
 
 /// The superuser runs these one after the other, on the same database.
@@ -133,6 +134,23 @@ async fn locked_partition_does_not_delay_the_start_of_a_dealer() {
     assert!(!serve.log().contains("the unique keys were not checked"), "{}", serve.log());
 }
 
+/// The repair of a key takes such a lock.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn locked_table_does_not_let_a_dealer_start_without_a_key() {
+    let fleet = Fleet::create().await;
+    let owner = fleet.database.owner_url();
+    run(&owner, "ALTER TABLE table_records DROP CONSTRAINT table_requests").await;
+    let mut blocker = PgConnection::connect(&owner).await.expect("the server");
+    sqlx::raw_sql("BEGIN; LOCK wallet_records").execute(&mut blocker).await.expect("locked");
+
+    let refusal = try_to_serve(&fleet, &fleet.database.dealer_url(), &["--database-timeout-ms", "2000"]);
+
+    // Older releases of Postgres describe an index without waiting for its table.
+    let waited = refusal.code == Some(3) && refusal.err.contains("cannot check the unique keys");
+    assert!(waited || refusal.err.contains("the schema is not complete"), "{}", refusal.err);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn unknown_column_of_a_newer_schema_is_only_a_warning() {
@@ -168,7 +186,8 @@ async fn acknowledged_row_security_covers_only_its_present_policies() {
     let database = create_played_database().await;
     let folder = tempfile::tempdir().expect("a folder");
     let state = folder.path().join("audit.state").display().to_string();
-    let check = |more: &[&str]| reconcile(&database.dealer_url(), &[&["--state", &state, "--full"], more].concat());
+    let exempt = create_exempt_login(&database).await;
+    let check = |more: &[&str]| reconcile(&exempt, &[&["--state", &state, "--full"], more].concat());
     let policy =
         "ALTER TABLE wallet_records ENABLE ROW LEVEL SECURITY; CREATE POLICY open ON wallet_records USING (true)";
     run(&database.owner_url(), policy).await;
