@@ -63,8 +63,9 @@ def default_sslmode(url: str) -> list[str]:
     servers = location.partition("/")[0].rpartition("@")[2].split(",")
     in_url = ",".join(unquote(re.sub(r":\d*$", "", server).strip("[]")) for server in servers)
     given = {name: values[-1] for name, values in parse_qs(query).items()}
-    hosts = given.get("hostaddr") or os.getenv("PGHOSTADDR") or given.get("host") or in_url or os.getenv("PGHOST", "")
-    return [] if os.getenv("PGSSLMODE") or all(map(is_local, hosts.split(","))) else ["PGSSLMODE=verify-full"]
+    hosts = given.get("hostaddr") or os.getenv("PGHOSTADDR") or given.get("host") or in_url or os.getenv("PGHOST")
+    are_local = all(map(is_local, (hosts or "").split(",")))
+    return [] if os.getenv("PGSSLMODE") or are_local else ["PGSSLMODE=verify-full"]
 
 
 @dataclass

@@ -128,7 +128,7 @@ async fn cut_is_saved_and_verified() {
     let hand = eventually("the cards", async || dealer.table().await.hand.filter(|hand| hand.turn.is_some())).await;
 
     dealer.play_all_in(hand).await;
-    dealer.client.tables.close_table(requests::close_table()).await.expect("closed");
+    dealer.client.tables.close_table(requests::close_after_hand()).await.expect("closed");
     assert_eq!(cutter.finish(TIMEOUT).code, Some(0));
 
     folder.expect(&format!("evidence --out HERE/hands {receipts}"), 0, "1 written");

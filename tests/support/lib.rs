@@ -35,6 +35,7 @@ pub mod journal;
 pub mod log_diff;
 pub mod low_cards;
 pub mod model;
+pub mod older_tables;
 pub mod phh;
 pub mod pooler;
 mod program;

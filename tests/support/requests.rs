@@ -64,6 +64,11 @@ pub fn close_table() -> pb::CloseTableRequest {
     pb::CloseTableRequest { table_id: TABLE.to_owned(), request_id: fresh_id(), ..pb::CloseTableRequest::default() }
 }
 
+/// Builds a request that cashes the players out and closes the table.
+pub fn close_after_hand() -> pb::CloseTableRequest {
+    pb::CloseTableRequest { after_hand: true, ..close_table() }
+}
+
 pub fn pause(table_id: &str) -> pb::PauseTournamentRequest {
     pb::PauseTournamentRequest { table_id: table_id.to_owned(), reason: "a dispute".to_owned(), request_id: fresh_id() }
 }

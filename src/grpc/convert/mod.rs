@@ -48,9 +48,9 @@ pub use history::hand_history;
 pub(crate) use history::history_with_actors;
 pub(super) use history::{decode_hand_token, encode_hand_token, hand_summary, parse_hand_filter};
 pub(super) use ids::{
-    parse_action, parse_card_key, parse_chips, parse_connected, parse_currency, parse_cut, parse_display_name,
-    parse_expected_seq, parse_hand_id, parse_hand_number, parse_player_id, parse_pledge, parse_real_player_id,
-    parse_reason, parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_traceparent, parse_viewer,
+    parse_action, parse_card_key, parse_chips, parse_connected, parse_cut, parse_display_name, parse_expected_seq,
+    parse_hand_id, parse_hand_number, parse_player_id, parse_pledge, parse_real_player_id, parse_reason,
+    parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_traceparent, parse_viewer,
 };
 pub(super) use new_settings::check_new_table;
 pub(super) use openings::{

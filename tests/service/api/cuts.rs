@@ -5,7 +5,7 @@ use razz_dealer::engine::{Action, Cut};
 use razz_dealer::fairness::pledge_of;
 use razz_dealer::pb;
 use support::requests::{
-    ONE_HOUR, TABLE, UNKNOWN_ID, act, close_table, create, deal, fresh_id, player, settings, settle, update, void,
+    ONE_HOUR, TABLE, UNKNOWN_ID, act, close_after_hand, create, deal, fresh_id, player, settings, settle, update, void,
 };
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -86,7 +86,7 @@ async fn cut_time_is_rejected_with_incompatible_settings() {
     assert!(hand.cut.is_none() && hand.turn.is_some(), "without a pledge, nobody waits");
     server.play_out(hand).await;
 
-    server.client.tables.close_table(close_table()).await.expect("closed");
+    server.client.tables.close_table(close_after_hand()).await.expect("closed");
     check_all(&mut server, vec![(change!(fairness.pledge_cut(pledge(1, 2))), refusal!("TABLE_CLOSED"))]).await;
     server.stop().await;
 }

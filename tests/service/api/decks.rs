@@ -1,7 +1,7 @@
 //! Tests when decks can be opened and card proofs requested, and the errors of `OpenDeck`.
 
 use razz_dealer::pb;
-use support::requests::{card_proofs, close_table, open_deck, player};
+use support::requests::{card_proofs, close_after_hand, open_deck, player};
 use support::test_server::TestServer;
 
 use super::calls::{change, check_all, invalid_field, refusal};
@@ -30,7 +30,7 @@ async fn open_deck_requires_valid_fields_and_finished_hand() {
 
     server.settle(&hand.hand_id).await;
     // Decks and proofs of a closed table are still available.
-    server.client.tables.close_table(close_table()).await.expect("closed");
+    server.client.tables.close_table(close_after_hand()).await.expect("closed");
     server.client.audits.open_deck(open()).await.expect("opened");
     server.client.fairness.get_card_proofs(card_proofs(&hand.hand_id, &player(1))).await.expect("proofs");
     server.stop().await;

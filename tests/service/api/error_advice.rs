@@ -29,14 +29,10 @@ async fn error_explains_how_to_close_an_auto_dealing_table() {
 
     let refused = server.client.tables.close_table(close.clone()).await.expect_err("a hand is open");
     assert_eq!(reason(&refused), "HAND_IN_PROGRESS");
-    assert!(refused.message().contains("clear deal_after with UpdateTable"), "{refused:?}");
+    assert!(refused.message().contains("set after_hand"), "{refused:?}");
 
-    server.update_table(pb::TableSettings::default(), &["deal_after"]).await;
-    let refused = server.client.tables.close_table(close.clone()).await.expect_err("it is still open");
-    assert!(!refused.message().contains("deal_after"), "{refused:?}");
-
+    server.client.tables.close_table(pb::CloseTableRequest { after_hand: true, ..close }).await.expect("closing");
     server.play_out(hand).await;
-    server.client.tables.close_table(close).await.expect("closed");
     server.stop().await;
 }
 

@@ -22,6 +22,7 @@ mod reasons;
 mod rejected_commands;
 mod retries;
 mod retry_responses;
+mod safe_tables;
 mod seats;
 mod settings;
 mod tournaments;

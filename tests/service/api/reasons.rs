@@ -8,6 +8,7 @@ use razz_dealer::engine::Action;
 use razz_dealer::lab::embedded::Embedded;
 use razz_dealer::pb;
 use razz_dealer::world::World;
+use support::older_tables::close_with_players;
 use support::requests::{
     ONE_HOUR, TABLE, UNKNOWN_ID, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat,
     pause, player, resume, resume_play, settings, settle, sit_out, stop_play, take_seat, void, withdraw,
@@ -228,7 +229,10 @@ async fn every_error_reason_is_triggered_or_tested_elsewhere() {
     }
     coverage.check_rejected(vec![(change!(dealer.deal(deal(3))), refusal!("NOT_ENOUGH_PLAYERS", "at least 2"))]).await;
 
-    coverage.server.client.tables.close_table(close_table()).await.expect("closed");
+    coverage
+        .check_rejected(vec![(change!(tables.close_table(close_table())), refusal!("PLAYERS_SEATED", "after_hand"))])
+        .await;
+    close_with_players(&coverage.server.dealer, TABLE).await;
     coverage.check_rejected(vec![(change!(dealer.deal(deal(3))), refusal!("TABLE_CLOSED"))]).await;
 
     let all: BTreeSet<&str> = documented_errors::all_reasons().collect();

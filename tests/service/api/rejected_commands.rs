@@ -4,8 +4,9 @@
 
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
+use support::older_tables::close_with_players;
 use support::requests::{
-    act, add_chips, close_table, deal, deposit, fresh_id, leave_seat, player, set_card_key, settings, settle, sit_in,
+    TABLE, act, add_chips, deal, deposit, fresh_id, leave_seat, player, set_card_key, settings, settle, sit_in,
     sit_out, take_seat, update, void, withdraw,
 };
 use support::test_dealer::TestDb;
@@ -175,7 +176,7 @@ async fn wallets_and_tables_enforce_the_chip_limit(db: &TestDb) {
 #[tokio::test]
 async fn closed_table_only_lets_players_leave() {
     let mut server = TestServer::with_table(pb::RulesPreset::Pokerstars, false).await;
-    server.client.tables.close_table(close_table()).await.expect("closed");
+    close_with_players(&server.dealer, TABLE).await;
 
     let closed = || refusal!("TABLE_CLOSED", "closed");
     let rows = vec![

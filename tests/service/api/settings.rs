@@ -203,7 +203,7 @@ fn full_settings() -> pb::TableSettings {
         // Zero differs from unset: it means that the next hand is dealt immediately.
         deal_after: Some(duration(0, 0)),
         open_decks: true,
-        ..with_rake(1, 20, &[(2, 3), (8, 9)])
+        ..with_rake(1, 20, &[(2, 3), (3, 4), (4, 5), (5, 6), (6, 7), (7, 8), (8, 9)])
     }
 }
 

@@ -5,8 +5,9 @@ use prost::Message;
 use prost_types::{Duration, Timestamp};
 use razz_dealer::client::reason;
 use razz_dealer::pb;
+use support::older_tables::close_with_players;
 use support::requests::{
-    ONE_HOUR, STAKES, UNKNOWN_ID, close_table, create, deal, deposit, leave_seat, settings, take_seat, update,
+    ONE_HOUR, STAKES, TABLE, UNKNOWN_ID, close_table, create, deal, deposit, leave_seat, settings, take_seat, update,
 };
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -152,7 +153,7 @@ async fn idle_table_closes_immediately_when_after_hand_is_set() {
         let mut server = TestServer::with_table(pb::RulesPreset::Club, true).await;
         let total = server.total_chips().await;
         if was_closed {
-            server.client.tables.close_table(close_table()).await.expect("closed");
+            close_with_players(&server.dealer, TABLE).await;
         }
 
         let close = pb::CloseTableRequest { after_hand: true, ..close_table() };

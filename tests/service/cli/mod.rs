@@ -3,8 +3,8 @@
 mod cut;
 mod encodings;
 mod init;
+mod live_room;
 mod load;
-mod load_guard;
 mod office;
 mod panics;
 mod process;

@@ -2,7 +2,7 @@
 
 use razz_dealer::client::error_info_value;
 use razz_dealer::pb;
-use support::requests::{ONE_HOUR, UNKNOWN_ID, close_table, deal, update};
+use support::requests::{ONE_HOUR, UNKNOWN_ID, close_after_hand, deal, update};
 use tonic::Code;
 
 use super::{Sandbox, TWO_SEATS, assert_refused, club_settings, script, seconds};
@@ -73,7 +73,7 @@ async fn script_is_rejected_if_table_cannot_deal_it() {
 
     // The table is closed.
     sandbox.play(hand, &[]).await;
-    sandbox.client.tables.close_table(close_table()).await.expect("closed");
+    sandbox.client.tables.close_table(close_after_hand()).await.expect("closed");
     assert_refused(script_hand(2).await, Code::FailedPrecondition, "TABLE_CLOSED", "closed");
 
     sandbox.stop(None);

@@ -3,9 +3,10 @@
 use razz_dealer::client::Client;
 use razz_dealer::pb::CaseStatus::{self, Blocking, Ended, Open};
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
+use razz_dealer::store::staff::SHARED_CASE;
 use support::database::run;
 use support::fleet::{Fleet, count_deadlocks, shut_down};
-use support::requests::{deposit, player, take_seat, update};
+use support::requests::{ONE_HOUR, deposit, player, take_seat, update};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 use tokio::task::JoinSet;
@@ -20,7 +21,7 @@ support::on_both_stores!(
 
 /// Sets the status of case `id` of player 1, and returns the open cases. A suspension's reason contains the case ID.
 async fn set_case_status(mut client: Client, id: &str, to: CaseStatus) -> Result<Vec<pb::OpenCase>, Status> {
-    let case_id = id.to_owned();
+    let case_id = if id.is_empty() { SHARED_CASE } else { id }.to_owned();
     let reason = format!("about {id}");
     Ok(if to == Ended {
         let request = pb::ReinstatePlayerRequest { case_id, ..reinstate(1) };
@@ -140,12 +141,21 @@ async fn case_ids_are_rejected_until_upgrade_from_schema_19_is_finished() {
         assert_eq!(error_reason(set_case_status(server.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
     }
 
+    // A suspension without an ID uses the shared case, but never replaces one there.
+    server.client.staff.suspend_player(suspend(2)).await.expect("the first suspension");
+    assert_eq!(error_reason(server.client.staff.suspend_player(suspend(2)).await), "UPGRADE_NOT_FINISHED");
+
     // Everything else that schema 19 supports keeps working.
     let unknown = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(9) };
     server.client.staff.suspend_player(unknown).await.expect("old dealers obey this too");
     server.client.staff.restore_tokens(restore("ann")).await.expect("another kind of staff record");
-    let settings = pb::TableSettings { self_service: true, ..Default::default() };
-    server.client.tables.update_table(update(settings, &["self_service"])).await.expect("record format 5");
+    let settings = pb::TableSettings { self_service: true, time_to_act: ONE_HOUR, ..Default::default() };
+    server
+        .client
+        .tables
+        .update_table(update(settings, &["self_service", "time_to_act"]))
+        .await
+        .expect("record format 5");
 
     assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
     assert_eq!(set_case_status(server.client.clone(), "card", Open).await.expect("a second case").len(), 2);

@@ -8,6 +8,7 @@ mod revocations;
 pub mod seizures;
 mod stops;
 mod suspensions;
+mod unnamed_cases;
 
 use razz_dealer::client::{Client, reason};
 use razz_dealer::pb;

@@ -3,7 +3,7 @@
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
 use support::database::run;
 use support::requests::update;
-use support::requests::{take_seat, withdraw};
+use support::requests::{ONE_HOUR, take_seat, withdraw};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
@@ -74,18 +74,17 @@ async fn staff_requests_are_rejected_until_upgrade_finishes() {
     let mut server = TestServer::with_store(db.store().await).await;
     server.seat_three(pb::RulesPreset::Club, true).await;
 
-    let calls =
-        [
-            change!(staff.suspend_player(suspend(1))),
-            change!(staff.reinstate_player(reinstate(1))),
-            change!(staff.revoke_tokens(revoke("ann"))),
-            change!(staff.restore_tokens(restore("ann"))),
-            change!(tables.update_table(update(pb::TableSettings::default(), &["guests.player_ids"]))),
-            change!(tables.update_table(update(
-                pb::TableSettings { self_service: true, ..Default::default() },
-                &["self_service"]
-            ))),
-        ];
+    let calls = [
+        change!(staff.suspend_player(suspend(1))),
+        change!(staff.reinstate_player(reinstate(1))),
+        change!(staff.revoke_tokens(revoke("ann"))),
+        change!(staff.restore_tokens(restore("ann"))),
+        change!(tables.update_table(update(pb::TableSettings::default(), &["guests.player_ids"]))),
+        change!(tables.update_table(update(
+            pb::TableSettings { self_service: true, time_to_act: ONE_HOUR, ..Default::default() },
+            &["self_service", "time_to_act"]
+        ))),
+    ];
     check_all(&mut server, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
     assert_eq!(records(&mut server.client, "").await, []);
 

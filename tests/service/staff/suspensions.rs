@@ -3,9 +3,10 @@
 use prost_types::Timestamp;
 use razz_dealer::engine::Chips;
 use razz_dealer::pb;
+use support::older_tables::close_with_players;
 use support::requests::{
-    ONE_HOUR, STAKES, add_chips, close_table, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings,
-    sit_in, sit_out, take_seat, withdraw,
+    ONE_HOUR, STAKES, add_chips, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings, sit_in,
+    sit_out, take_seat, withdraw,
 };
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -20,7 +21,8 @@ support::on_both_stores!(suspension_restricts_player_at_cash_and_tournament_tabl
 const SCRIPTS: &[&str] = &[
     "cash sit suspend =gone sit! deposit withdraw reinstate sit =in",
     "cash sit out suspend =gone",
-    "cash freeze withdraw! deposit suspend withdraw freeze withdraw! reinstate withdraw",
+    "cash freeze:card withdraw! deposit suspend:card withdraw freeze:card withdraw! reinstate:card withdraw",
+    "cash freeze deposit suspend withdraw!",
     // A closed table keeps its stacks, so it is treated like an open one.
     "cash sit close =in freeze =gone withdraw!",
     "cash sit deal play close suspend =gone",
@@ -115,7 +117,10 @@ impl ScriptRunner<'_> {
             "out" => send!(tables.sit_out(sit_out(who)), table_id = table_id),
             "leave" => send!(tables.leave_seat(leave_seat(who)), table_id = table_id),
             "remove" => send!(tables.leave_seat(leave_seat(who)), table_id = table_id, after_hand = true),
-            "close" => send!(tables.close_table(close_table()), table_id = table_id),
+            "close" => {
+                close_with_players(&self.server.dealer, &table_id).await;
+                String::new()
+            }
             "deal" => send!(dealer.deal(deal(self.table().await.next_hand_number)), table_id = table_id),
             other => panic!("no step is called {other}"),
         }

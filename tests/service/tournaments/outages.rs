@@ -70,12 +70,16 @@ async fn pause_during_hand(hand: i32, [one, other]: &mut [Client; 2]) -> (i32, i
     (paused.level.expect("a level").number, pause_state(&paused).1)
 }
 
-/// Opens three tables and plays until hand 2, moving one player during a pause. Only one table sets `stops_in_outage`.
+/// Opens three tables and plays until hand 2, moving one player during a pause.
 /// Returns `paused_for`.
-async fn play_until_second_hand(clients: &mut [Client; 2], mut settings: pb::TableSettings) -> i64 {
+async fn play_until_second_hand(clients: &mut [Client; 2], settings: pb::TableSettings) -> i64 {
     for (index, players) in [&[1, 2, 3][..], &[4, 5], &[6, 7]].into_iter().enumerate() {
-        tournament_mut(&mut settings).stops_in_outage = index == 1;
         open_table(&mut clients[index % 2], TABLES[index], &settings, players).await;
+    }
+    // One table with `stops_in_outage` protects the whole tournament.
+    for table_id in [TABLES[0], TABLES[2]].map(str::to_owned) {
+        let turn_off = update(cup_settings(1, false), &["tournament.stops_in_outage"]);
+        clients[0].tables.update_table(pb::UpdateTableRequest { table_id, ..turn_off }).await.expect("updated");
     }
 
     pause_during_hand(1, clients).await;

@@ -8,8 +8,9 @@ use razz_dealer::grpc::Incoming;
 use razz_dealer::pb;
 use razz_dealer::world::World;
 use support::database::run;
+use support::older_tables::{create_unchecked, turn_off_stops_in_outage};
 use support::on_both_stores;
-use support::requests::{TABLE, close_table, create, deal, pause, resume, update};
+use support::requests::{TABLE, close_table, create, deal, deposit, pause, resume, update};
 use support::test_dealer::{TestDb, sealing_key};
 use support::test_server::TestServer;
 use support::wait::WithTimeout;
@@ -223,7 +224,12 @@ async fn stopping_the_clock_is_rejected_until_upgrade_finishes() {
     let db = TestDb::postgres().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 17").await;
     let mut server = serve_without_jobs(&db).await;
-    open_table(&mut server.client, TABLE, &cup_settings(1, false), &[1, 2]).await;
+    create_unchecked(&server, "old", cup_settings(1, false), turn_off_stops_in_outage).await;
+    for number in [1, 2] {
+        let chips = pb::DepositRequest { currency: "cup".to_owned(), ..deposit(number, 1500) };
+        server.client.wallets.deposit(chips).await.expect("chips");
+        super::seat_player(&mut server.client, TABLE, number).await;
+    }
     server.deal().await;
 
     let tables = &mut server.client.tables;

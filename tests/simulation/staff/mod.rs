@@ -19,7 +19,7 @@ use razz_dealer::ledger::TableId;
 use razz_dealer::record::TableRecord;
 use razz_dealer::store::StoreError;
 use razz_dealer::store::staff::StaffKind::{self, Freeze, Pause, Reinstate, Resume, Suspend};
-use razz_dealer::store::staff::{StaffRecord, StaffRequest};
+use razz_dealer::store::staff::{SHARED_CASE, StaffRecord, StaffRequest};
 
 use crate::caller::context;
 use crate::fleet::{Fleet, is_retryable};
@@ -326,7 +326,7 @@ async fn run_staff_simulation(fleet: Rc<Fleet>, seed: u64) -> (Currency, i64, BT
 
     tokio::join!(
         simulation.run_players(),
-        simulation.manage_cases(""),
+        simulation.manage_cases(SHARED_CASE),
         simulation.manage_cases("card"),
         simulation.run_director(),
         simulation.keep_running_jobs()

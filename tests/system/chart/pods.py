@@ -81,7 +81,7 @@ def check_listeners(node: Node, host: str, ports: dict[str, int]) -> None:
         connection.close()
     address = f"[{host}]" if host == IPV6 else host
     access = ["--connect", f"{address}:{ports['grpc']}", "--ca", ca, "--token-file", node.folder / "token"]
-    run(BINARY, "load", *access, "--tables", "1", "--hands", "1")
+    run(BINARY, "load", *access, "--tables", "1", "--hands", "1", "--allow-live-room")
 
 
 def check_dealer(node: Node, pod: Object, served: list[str], posts: list[bytes]) -> None:

@@ -18,7 +18,6 @@ TABLES: dict[str, tuple[Object, list[str], list[str]]] = {
     "quiet": ({}, [ODD_ID, "returns", "moves", "suspended"], ["stays", "sits-down-after-failover"]),
     "open hand": ({}, ["after-hand", "removed", "plays-on"], ["cancels"]),
     "idle": ({"sitOutLimit": "1s"}, ["idle"], []),
-    "closed before": ({}, ["leaves-closed"], ["stays-closed"]),
     "closed since": ({}, ["cashed-out"], []),
     "closing": ({}, ["closing-1", "closing-2"], []),
     "unsettled": ({"settleAfter": "3600s"}, ["unsettled"], ["opponent"]),
@@ -60,7 +59,6 @@ class Room:
 
         # A departure from before the backup is not lost.
         self.leave_and_return("stays", STACK)
-        self.at("closed before", "CloseTable")
         self.deal("open hand")
 
         hand = self.deal("unsettled")
@@ -74,9 +72,8 @@ class Room:
 
     def leave_between_hands(self) -> None:
         self.at("idle", "SitOut", "idle")
-        for table, player in (("quiet", ODD_ID), ("closed before", "leaves-closed")):
-            self.at(table, "LeaveSeat", player)
-            self.pay("Withdraw", player)
+        self.at("quiet", "LeaveSeat", ODD_ID)
+        self.pay("Withdraw", ODD_ID)
         self.leave_and_return("returns", STACK)
         self.leave_and_return("returns", SMALLER_STACK)
         self.pay("Withdraw", "returns", STACK - SMALLER_STACK)
@@ -188,7 +185,7 @@ def corrected_list_is_applied_once(room: Room, lines: list[Object], suggested: d
 
     for table, (_, _, staying) in TABLES.items():
         assert room.seated(table) == set(staying), table
-    expected = {ODD_ID: 0, "leaves-closed": 0, "unsettled": 0, "returns": SMALLER_STACK, "moves": STACK}
+    expected = {ODD_ID: 0, "unsettled": 0, "returns": SMALLER_STACK, "moves": STACK}
     assert {player: balance(room.dealer, player) for player in expected} == expected
     assert balance(room.dealer, room.winner, "play") == 0
     assert [line["currency"] for line in room.list_lost()] == ["horse", "ported"]

@@ -88,8 +88,10 @@ class Incident:
         stakes = {"stakes": {"smallBet": 20, "ante": 2}}
         levels = [*(stakes | {"duration": f"{duration}s"} for duration in durations), stakes]
         tournament = {"startTime": self.start_time.isoformat(), "levels": levels}
-        tournament |= {"stopsInOutage": currency == "safe-cup"}
-        return self.create_table(players, 100_000, currency, tournament=tournament, timeToAct="1s")
+        table_id = self.create_table(players, 100_000, currency, tournament=tournament, timeToAct="1s")
+        if currency != "safe-cup":
+            self.dealer.call("TableService/UpdateTable", tableId=table_id, updateMask="tournament.stopsInOutage")
+        return table_id
 
     def open_the_room(self) -> None:
         cash = {"stakes": {"smallBet": 20}, "rake": {"amount": 1, "step": 2}}

@@ -3,6 +3,7 @@
 import json
 import sqlite3
 from contextlib import closing
+from hashlib import sha256
 from uuid import uuid4
 
 import text_files
@@ -12,7 +13,7 @@ from terminal import Client, Terminal, block
 
 STACK, PAYOUT, BONUS, SEIZED = 1000, 10, 300, 600
 CASE = {"caseId": "fraud-17", "reason": ODD_TEXT}
-# Max's requests after the backup. His stack is at a closed table, so the first seizure needs the suspension's cash-out.
+# Max's requests after the backup. His stack is at a table, so the first seizure needs the suspension's cash-out.
 LOST: list[tuple[str, Object]] = [
     ("WalletService/Withdraw", {"amount": PAYOUT, "reference": "seizure", "requestId": "second"}),
     ("StaffService/SuspendPlayer", CASE | {"blockWithdrawals": True, "allowNoWallet": True, "requestId": "freeze"}),
@@ -34,7 +35,6 @@ def lose_seizures(terminal: Terminal) -> Client:
     dealer.call("WalletService/Deposit", playerId="max", amount=STACK + PAYOUT)
     dealer.call("TableService/CreateTable", tableId=table_id, settings=settings)
     dealer.call("TableService/TakeSeat", tableId=table_id, playerId="max", buyIn=STACK)
-    dealer.call("TableService/CloseTable", tableId=table_id)
     back_up(terminal)
 
     for method, request in LOST:
@@ -87,6 +87,16 @@ def seizure_keeps_its_place_after_a_clock_step(terminal: Terminal) -> None:
 
         for in_order in ([*LINES[1:3], SECOND_SEIZURE, REINSTATEMENT], [DEPOSIT, SECOND_SEIZURE]):
             assert [line for line in lines if line in in_order] == in_order, lines
+
+
+def each_line_keeps_the_case_of_its_record(terminal: Terminal) -> None:
+    marked = "unnamed-" + sha256(b"freeze").hexdigest()[:16]
+
+    # Only the suspension that opened an unnamed case is listed without an id, because it opens the same case again.
+    for stored, expected in [("", ["shared case"] * 4), (marked, [None, marked, marked, marked])]:
+        lines = list_after_change(terminal, f"UPDATE staff_records SET case_id = '{stored}' WHERE subject = 'max'")
+
+        assert [line.get("caseId") for line in lines if line["call"] not in ("Deposit", "Withdraw")] == expected, lines
 
 
 def no_deposit_is_suggested_for_a_seizure(terminal: Terminal) -> None:
@@ -157,6 +167,7 @@ def check(terminal: Terminal) -> None:
     if not terminal.server:
         half_a_seizure_is_never_listed_as_a_withdrawal(terminal)
         seizure_keeps_its_place_after_a_clock_step(terminal)
+        each_line_keeps_the_case_of_its_record(terminal)
     no_deposit_is_suggested_for_a_seizure(terminal)
     list_warns_that_the_victims_may_have_their_chips_back(terminal)
     refund_waits_for_a_seizure_that_was_not_booked(terminal, dealer)

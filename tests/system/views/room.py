@@ -12,7 +12,7 @@ FOLDING = ("BRING_IN", "FOLD")
 SETTINGS = {
     "stakes": {"small_bet": 20, "ante": 2},
     "rules": {"preset": "RULES_PRESET_FULL_TILT", "losing_hands": "LOSING_HANDS_MAY_MUCK"},
-    "rake": {"amount": 1, "step": 20, "caps": [{"player_count": 2, "max_rake": 30}]},
+    "rake": {"amount": 1, "step": 20, "caps": [{"player_count": n, "max_rake": 15 * n} for n in range(2, 9)]},
     "min_buy_in": 1,
 }
 TWO_PLAYERS = {"ann": 500, "bob": 500}

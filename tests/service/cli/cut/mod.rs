@@ -15,7 +15,7 @@ use razz_dealer::pb;
 use room::Room;
 use support::command::Process;
 use support::relay::Relay;
-use support::requests::{TABLE, UNKNOWN_ID, close_table, update};
+use support::requests::{TABLE, UNKNOWN_ID, close_after_hand, update};
 use support::test_server::TestServer;
 use support::wait::{TIMEOUT, WithTimeout, eventually};
 
@@ -61,7 +61,7 @@ async fn cuts_remain_verifiable_after_dealer_and_cutter_crashes() {
     room.wait_for_output("Ready to cut hand 3").await;
     room.play_hand().await;
 
-    room.client.tables.close_table(close_table()).await.expect("closed");
+    room.client.tables.close_table(close_after_hand()).await.expect("closed");
     assert_eq!(cut.finish(TIMEOUT).code, Some(0));
     room.wait_for_output("razz-dealer evidence --receipts 'receipts' --out hands --connect").await;
 

@@ -18,12 +18,14 @@ async fn suspension_mentions_a_lifted_block_only_if_there_was_one() {
 
     for (step, lifts_block) in [
         ("suspend", false),
-        ("suspend --block-withdrawals", false),
-        ("suspend", true),
-        ("suspend", false),
+        ("suspend --case-id card --block-withdrawals", false),
+        ("suspend --case-id card", true),
+        ("suspend --case-id card", false),
         ("suspend --case-id fraud --block-withdrawals", false),
         ("suspend", false),
         ("suspend --case-id fraud", true),
+        ("suspend --block-withdrawals", false),
+        ("suspend", false),
     ] {
         let text = office.run(&format!("{step} player-1 --reason review"), 0).out;
 

@@ -53,9 +53,9 @@ async fn suspensions_and_revocations_take_effect_and_are_listed() {
     // Each of these succeeds. A case has the command, part of its output, and the error of a withdrawal afterwards.
     let mut cashier = server.client(&[Role::Cashier], "cage").await;
     for (line, words, refusal) in [
-        ("suspend ann --reason =1+1", "record 1: ann is suspended, and can still withdraw", None),
-        ("suspend ann --reason fraud --block-withdrawals", "cannot withdraw", Some("PLAYER_SUSPENDED")),
-        ("reinstate ann", "ann may play", None),
+        ("suspend ann --reason =1+1 --case-id 17", "record 1: ann is suspended, and can still withdraw", None),
+        ("suspend ann --reason fraud --block-withdrawals --case-id 17", "cannot withdraw", Some("PLAYER_SUSPENDED")),
+        ("reinstate ann --case-id 17", "ann may play", None),
         ("tokens revoke bob --reason lost~phone", "\"bob\" are revoked", None),
         ("tokens restore bob --reason found", "stay revoked", None),
     ] {
@@ -144,11 +144,14 @@ async fn reinstatement_ends_only_one_case() {
 
     for (line, code, words) in [
         ("suspend zoe --reason stolen --case-id card --block-withdrawals --allow-no-wallet", 0, "cannot withdraw"),
-        ("suspend zoe --reason asked", 0, "cannot withdraw\n  open case (shared): asked\n  open case card, blocks"),
+        ("suspend zoe --reason asked", 0, ": asked\n  open case card, blocks"),
         ("reinstate zoe --case-id crad", 2, "zoe has no case \"crad\""),
         ("reinstate zoe --case-id=", 2, "--case-id"),
-        ("reinstate zoe --case-id card", 0, "still suspended, and can withdraw\n  open case (shared): asked\n"),
+        ("reinstate zoe --case-id card", 0, "still suspended, and can withdraw\n  open case unnamed-"),
         ("staff-records --csv --with-cases", 0, ",card,ended\r\n"),
+        ("suspend zoe --reason old --case-id shared~case", 0, "open case \"shared case\": old"),
+        ("reinstate zoe", 2, "several unnamed ones are open: \"shared case\", \"unnamed-"),
+        ("reinstate zoe --case-id shared~case", 0, "still suspended"),
         ("reinstate zoe", 0, "zoe may play and withdraw"),
     ] {
         let ended = office.run(&format!("{line} {operator}"), code);
@@ -157,7 +160,7 @@ async fn reinstatement_ends_only_one_case() {
 
     assert_eq!(
         office.column(&format!("staff-records {operator}"), "case_status"),
-        ["ended", "ended", "open", "blocking"]
+        ["ended", "ended", "open", "ended", "open", "blocking"]
     );
     server.stop().await;
 }
@@ -184,7 +187,7 @@ async fn operator_who_is_also_a_cashier_seizes_chips_once() {
         (&seize.replace("30", "1,500"), &both, 2, "without separators, such as 1500"),
         ("staff-records --csv", &both, 0, "chips_seized,player-1,,olga,collusion,once"),
         ("transfers --player player-1 --currency eur", &both, 0, "seizure     -30"),
-        ("transfers --player player-1 --currency eur --csv", &both, 0, ",withdrawal,-30,"),
+        ("transfers --player player-1 --currency eur --csv", &both, 0, ",seizure,-30,"),
         ("transfers --player player-1 --currency eur --json", &both, 0, "\"seized\":true"),
     ] {
         let ended = office.run(&format!("{line} {who}"), code);

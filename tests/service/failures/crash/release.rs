@@ -86,8 +86,9 @@ async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> 
         one.wallets.deposit(credit).await.expect("a wallet");
 
         let freeze = pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) };
-        let end = reinstate(1);
-        one.staff.suspend_player(freeze.clone()).await.expect("suspended");
+        let record = one.staff.suspend_player(freeze.clone()).await.expect("suspended").into_inner().record;
+        // A dealer before 0.9.0 ends an unnamed case only if the request has its ID.
+        let end = pb::ReinstatePlayerRequest { case_id: record.expect("a record").case_id, ..reinstate(1) };
         assert_eq!(error_reason(other.wallets.withdraw(withdraw(1, 1)).await), "PLAYER_SUSPENDED");
         other.staff.reinstate_player(end.clone()).await.expect("reinstated");
         one.staff.reinstate_player(end).await.expect("a retry");

@@ -8,7 +8,7 @@ mod self_service;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
-use support::requests::{TABLE, create, deal, deposit, player, settings, take_seat, update, void};
+use support::requests::{ONE_HOUR, TABLE, create, deal, deposit, player, settings, take_seat, update, void};
 use tonic::Status;
 
 use super::auth_server::AuthServer;
@@ -19,6 +19,7 @@ fn private_settings(guests: &[i32]) -> pb::TableSettings {
     pb::TableSettings {
         display_name: TABLE_NAME.to_owned(),
         self_service: true,
+        time_to_act: ONE_HOUR,
         guests: Some(pb::Guests { player_ids: guests.iter().copied().map(player).collect() }),
         ..settings(pb::RulesPreset::FullTilt)
     }

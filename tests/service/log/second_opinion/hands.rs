@@ -102,7 +102,8 @@ impl Table {
 pub async fn play() -> GenuineFiles {
     let mut real = GenuineFiles::new();
     let usual = || settings(RulesPreset::Pokerstars);
-    let caps = vec![pb::RakeCap { player_count: 4, max_rake: 11 }];
+    let caps =
+        (2..=8).map(|player_count| pb::RakeCap { player_count, max_rake: 7 + i64::from(player_count) }).collect();
     let rake = Some(pb::Rake { amount: 1, step: 5, caps, none_on_third_street: true, none: false });
 
     let mut table = Table::deal(1, settings(RulesPreset::Wsop), &[200; 3], TIE_DECK, &[]).await.play_out(CALLS).await;

@@ -253,7 +253,7 @@ impl Day<'_> {
         self.send("AuditService/OpenDeck", json!({"handId": hand, "openedBy": "board", "reason": "a claim"})).await;
         self.send("WalletService/CollectRake", json!({"tableId": MAIN})).await;
         self.send("TableService/LeaveSeat", json!({"tableId": MAIN, "playerId": "cy"})).await;
-        self.send("TableService/CloseTable", json!({"tableId": CLOSED})).await;
+        self.send("TableService/CloseTable", json!({"tableId": CLOSED, "afterHand": true})).await;
         self.deposit("ann", "", 300).await;
 
         let case = json!({"playerId": "eve", "caseId": "c1", "reason": "fraud"});
