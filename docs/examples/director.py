@@ -16,7 +16,7 @@ This file has the settings, registration, seating, payments and recovery. The li
 - Records: what the dealer has of the tournament. It finds payments by the keys NAME-fee, NAME-refund and NAME-prize.
 - expecting: ignores a refusal with one of the given reasons.
 - Terms, read_players, check_wallets, save: the tournament's options, its players, who can pay, and an atomic write.
-- is_suspended, stop_in_outages, withdraw_with_seq: calls that also work with older dealers.
+- is_suspended, stop_in_outages: calls that also work with older dealers.
 - HandForHand, end_own_pause: deal the rounds, and share the pause with staff. Their keys begin with `hand-for-hand-`.
 - Places, prizes, bots: the ranking, each player's prize, and the players of the demo.
 """
@@ -522,7 +522,7 @@ class Director:
 
         emptied = [table_id for table_id in self.breaking if self.size(table_id) == 0]
         for table_id in emptied:
-            self.dealer.close_table(table_id=table_id, request_id="close")
+            self.close_table(table_id)
             self.breaking.remove(table_id)
             self.to_repeat.discard(table_id)
         if not self.open:
@@ -538,6 +538,14 @@ class Director:
         is_uneven = self.size(largest) - self.size(smallest) > 1
         if is_uneven and not any(player.is_leaving for player in remaining):
             self.unseat(min(self.players_at(largest), key=lambda player: player.seats_taken))
+
+    def close_table(self, table_id: str) -> None:
+        with directing.expecting("PLAYERS_SEATED", "HAND_IN_PROGRESS"):
+            self.dealer.close_table(table_id=table_id, request_id="close")
+            return
+
+        # Staff have just seated somebody here. The feed will show that player's seat, and then their cash-out.
+        self.dealer.close_table(table_id=table_id, after_hand=True, request_id="close-after-hand")
 
     def break_table(self, table_id: str) -> None:
         print(f"Table {self.table_numbers[table_id]} breaks")
@@ -690,9 +698,7 @@ def take_fee(dealer: Dealer, plan: Plan, player: str, is_demo: bool) -> None:
     if is_demo:
         dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
 
-    request = razz.WithdrawRequest(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
-    # Without `expected_seq`, an attempt that timed out could take the fee of a player who was turned away.
-    directing.withdraw_with_seq(dealer, request)
+    dealer.withdraw(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
 
 
 def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
@@ -726,6 +732,7 @@ def parse_arguments() -> argparse.Namespace:
     who = parser.add_mutually_exclusive_group(required=True)
     who.add_argument("--players", type=Path, metavar="FILE", help="on each line an id, and optionally a display name")
     who.add_argument("--demo", action="store_true", help="give 20 bots the cash for the fee, and let them play")
+    parser.add_argument("--allow-live-room", action="store_true", help="let --demo create chips beside real players")
     parser.add_argument("--state", type=Path, metavar="FILE", help="where the plan is saved (default: NAME.json)")
     parser.add_argument("--start-in", type=int, default=2, metavar="SECONDS", help="after registration (default: 2)")
     parser.add_argument("--level-seconds", "--level", type=int, metavar="SECONDS",
@@ -764,6 +771,9 @@ def direct(connection: Dealer, plan: Plan, args: argparse.Namespace) -> None:
 def main() -> None:
     args = parse_arguments()
     with directing.connect(args, tournament=args.name) as dealer:
+        if args.demo and not args.allow_live_room:
+            directing.bots.refuse_live_room(dealer, args.name)
+
         plan = saved_plan(args) if args.state.exists() else new_plan(dealer, args)
         if args.demo:
             directing.bots.start(dealer, plan.name)

@@ -21,7 +21,7 @@ from unittest.mock import patch
 
 import director
 import razz.dealer.v1 as razz
-from razz.dealer.v1.client.directing import Dealer, bots, expecting, withdraw_with_seq
+from razz.dealer.v1.client.directing import Dealer, bots, expecting
 from tournament_room import POSTGRES, Room, results
 
 # It gets a step, such as "before TakeSeat seat-0-1 ann", and its request. Each step comes once.
@@ -275,38 +275,51 @@ class Steps(DirectedRoom):
         self.direct(4, BUBBLE, trouble)
 
     def test_a_delayed_attempt_takes_no_fee_from_a_player_who_could_not_pay(self) -> None:
-        attempts: dict[str, Any] = {}
         self.open()
-        self.direct(4, BUBBLE, attempts.__setitem__)
+        with patch.object(Dealer, "_send", autospec=True, side_effect=Dealer._send) as send:
+            self.direct(4, BUBBLE, lambda *_: None)
+        fees = [call.args[2] for call in send.call_args_list if call.args[1].endswith("/Withdraw")]
+        attempt = next(fee for fee in fees if fee.player_id == "penniless")
+
         self.dealer.deposit(player_id="penniless", amount=FEE)
-        with self.assertRaisesRegex(razz.RazzError, "^WALLET_CHANGED"):
-            self.dealer.withdraw(attempts["before Withdraw cup-fee penniless"])
 
-    def test_a_fee_is_taken_once_although_the_wallet_changes_after_it_is_read(self) -> None:
-        def read_and_deposit(**fields: Any) -> razz.GetWalletResponse:
-            response = self.dealer.get_wallet(**fields)
-            self.dealer.deposit(player_id="ann", amount=500, request_id="only-once")
-            return response
+        self.assertRaisesRegex(razz.RazzError, "^WALLET_CHANGED", self.dealer.withdraw, attempt)
 
+    def test_a_player_whom_staff_seat_at_an_emptied_table_plays_on(self) -> None:
+        def trouble(step: str, request: Any) -> None:
+            # The last player to leave a breaking table has their chips in the wallet at this point.
+            if step.startswith("before CloseTable close ") and not moved:
+                for wallet in self.dealer.each.list_wallets(currency="cup"):
+                    if wallet.balance and not moved:
+                        self.dealer.take_seat(table_id=request.table_id, player_id=wallet.player_id,
+                                              buy_in=wallet.balance)
+                        moved.append(wallet.player_id)
+
+        moved: list[str] = []
         self.open()
-        with Dealer(self.address) as dealer, patch.object(dealer, "get_wallet", read_and_deposit):
-            for _ in range(2):
-                withdraw_with_seq(dealer, razz.WithdrawRequest(player_id="ann", amount=FEE, request_id="fee"))
-        self.assertEqual(self.transfers("ann"), [(500, ""), (-FEE, "")])
+
+        self.direct(5, "--seats=3 --levels=1000", trouble)
+
+        self.assertTrue(moved)
 
     @unittest.skipUnless(POSTGRES, "needs Postgres")
-    def test_a_tournament_begins_before_the_upgrade_is_finished(self) -> None:
-        def trouble(step: str, request: Any) -> None:
-            if step.startswith("after Deal") and not self.pauses:
-                self.run_to_end(self.program, "migrate", "--finish", "--database", self.database)
-                self.pause(request.table_id)
-                crash()
+    def test_a_tournament_that_an_unfinished_upgrade_stops_continues_after_it(self) -> None:
+        def finish_upgrade_and_restart() -> None:
+            with expecting("UPGRADE_NOT_FINISHED"):
+                return main()
+            refusals.append(self.run_to_end(self.program, "migrate", "--finish", "--database", self.database))
+            crash()
 
+        main, refusals = director.main, []
         self.use_postgres()
         self.sql(self.database, "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11")
         self.open()
-        self.check_bubble(self.direct(4, BUBBLE, trouble))
-        self.assertFalse(any(table.settings.tournament.stops_in_outage for table in self.tables()))
+
+        with patch.object(director, "main", finish_upgrade_and_restart):
+            self.check_bubble(self.direct(4, BUBBLE, lambda *_: None))
+
+        self.assertEqual(len(refusals), 1)
+        self.assertTrue(all(table.settings.tournament.stops_in_outage for table in self.tables()))
 
     def play_seed(self, seed: int) -> None:
         dice, suspended = random.Random(seed), []

@@ -1,6 +1,7 @@
 """Bots that play random actions for every player at the tables of one currency, for `director.py --demo`."""
 
 import random
+import re
 import threading
 from contextlib import suppress
 
@@ -10,6 +11,27 @@ POLL_SECONDS = 0.05
 NAMES = ["Jürgen", "Big C", "さくら", "Ann", "Ann", *(f"Bot {number}" for number in range(6, 21))]
 # The display name for each player ID.
 PLAYERS = {f"bot-{number}": name for number, name in enumerate(NAMES, 1)}
+# The wallets that make no room live: the house's, and those of this demo and of the commands `bots` and `load`.
+NOT_A_PERSON = re.compile(r"house|bot-\w+|[0-9a-f]{16}-\d+-\d+")
+
+
+def refuse_live_room(dealer: razz.Client, currency: str) -> None:
+    """Raises ValueError if the dealer has access control and real players, and is no sandbox.
+
+    A demo that has begun here may finish, so that its tables are closed.
+    """
+    info = dealer.get_server_info()
+    has_access_control = bool(info.caller_name)
+    if info.sandbox or not has_access_control:
+        return
+    if any(wallet.player_id in PLAYERS for wallet in dealer.each.list_wallets(currency=currency)):
+        return
+
+    for wallet in dealer.each.list_wallets(all_currencies=True):
+        if not NOT_A_PERSON.fullmatch(wallet.player_id):
+            raise ValueError(f"This dealer has access control, and players such as {wallet.player_id!r}. The demo "
+                             "would create chips in the default currency, and its records can never be deleted. Use "
+                             "`razz-dealer sandbox`, or pass --allow-live-room.")
 
 
 def play_hand(dealer: razz.Client, table: razz.Table) -> None:
