@@ -110,7 +110,6 @@ test("a host runs a club through every form, without the role platform", async (
 
   await follow(tab, "Audit");
   await shows(tab, "#opened-decks", /Hand 1.*Kitchen.*host.*A complaint/s);
-  await tab.getByRole("checkbox").check();
   // The request waits until the bar is there.
   await tab.route("/audit/reconcile", (route) => tab.waitForSelector("progress").then(() => route.continue()));
   await click(tab, "Run the check");

@@ -24,7 +24,7 @@ pub async fn page(page: &PageContext) -> PageResult {
         p { "Replays every hand, and checks the records, the chips and the log against each other. Play goes on." }
         form.buttons id="run" method="post" action="/audit/reconcile" {
             button.primary { "Run the check" }
-            label { input type="checkbox" name="decks"; " Also compare each deck with its commitment" }
+            label { input type="checkbox" name="decks" checked; " Also compare each deck with its commitment" }
         }
         progress id="progress" aria-label="Records checked" hidden {}
         div id="outcome" role="status" {}
@@ -100,7 +100,8 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
         findings.truncate(MAX_FINDINGS);
         warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
-            return Some((outcome_line(render_outcome(&summary, &findings, &warnings, &message.not_checked)), None));
+            let outcome = render_outcome(&page, &summary, &findings, &warnings, &message.not_checked);
+            return Some((outcome_line(outcome), None));
         }
 
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
@@ -110,18 +111,26 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
 }
 
 fn render_outcome(
+    page: &PageContext,
     summary: &pb::ReconcileSummary,
     findings: &[pb::Finding],
     warnings: &[String],
     not_checked: &[String],
 ) -> Markup {
-    let is_clean = summary.finding_count == 0;
     let coverage = summary.coverage.unwrap_or_default();
+    let unopened_decks = if page.params.has("decks") { summary.hand_count - coverage.opened_deck_count } else { 0 };
+    let is_clean = summary.finding_count == 0 && unopened_decks <= 0;
     let scripted = coverage.scripted_hand_count.unwrap_or(0);
 
     html! {
         p.notice.good[is_clean].bad[!is_clean] {
-            b { @if is_clean { "No findings" } @else { (count_with_noun(summary.finding_count, "finding")) } ". " }
+            b {
+                @if is_clean { "No findings. " }
+                @if summary.finding_count > 0 { (count_with_noun(summary.finding_count, "finding")) ". " }
+                @if unopened_decks > 0 {
+                    (count_with_noun(unopened_decks, "deck")) " could not be checked: destroyed, or without the key. "
+                }
+            }
             "Checked: " (count_with_noun(summary.hand_count, "hand")) ", "
             (count_with_noun(summary.table_count, "table")) ", "
             (count_with_noun(summary.wallet_count, "wallet")) " and "
