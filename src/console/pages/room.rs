@@ -134,8 +134,10 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
 }
 
 async fn render_books(page: &PageContext) -> PageResult<Markup> {
-    let request = pb::GetBooksRequest { currency: page.param("currency"), ..Default::default() };
+    let currency = page.param("currency");
+    let request = pb::GetBooksRequest { all_currencies: currency.is_empty(), currency };
     let books = call!(page, reports.get_books(request))?;
+    let others_that_differ: Vec<_> = books.other_currencies.iter().filter(|other| other.difference != 0).collect();
     let facts = [
         ("Deposits", books.deposits),
         ("Withdrawals", books.withdrawals),
@@ -146,11 +148,14 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     ];
 
     Ok(html! {
+        @for other in &others_that_differ {
+            p.notice.bad { "The books of " (other.currency) " differ by " (amount(other.difference)) ". Run an audit." }
+        }
         @if books.difference != 0 {
             p.notice.bad { "The books differ by " (amount(books.difference)) ". Run an audit." }
         }
         @else if books.deposits == 0 { p.notice { "Nothing was deposited yet." } }
-        @else { p.notice.good { "Every chip is accounted for." } }
+        @else if others_that_differ.is_empty() { p.notice.good { "Every chip is accounted for." } }
         div.sums { (widgets::definition_list(&facts.map(|(name, value)| (name, amount(value))))) }
     })
 }
