@@ -58,3 +58,14 @@ test("a bad invitation gets the same advice from a reworded and from an older de
     }
   }
 });
+
+test("the form and a link both say that a token is too long", async () => {
+  const room = await Room.open({ builtIn: true });
+  const token = room.token("ann").padEnd(9000, "A");
+
+  for (const link of ["", "1"]) {
+    const { body } = await new Visitor(room.url).post("/sign-in", { token, link });
+
+    assert.match(body, /This token has 9,000 characters, but a browser can keep only 4,000/);
+  }
+});

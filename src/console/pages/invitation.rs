@@ -26,6 +26,10 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
     if token.is_empty() && current.is_some() {
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
+    if let Some(why) = describe_excess_length(token) {
+        context::log_failed_sign_in(request, &why);
+        return Err(Problem::new(ProblemKind::Refused, why));
+    }
     if !guard::is_token(token) {
         context::log_failed_sign_in(request, "the invitation link has no valid token");
         return Ok(panel_response(&broken_link_notice()));
@@ -42,6 +46,14 @@ async fn sign_in(console: &Console, request: &Parts, params: &Params) -> PageRes
     // Keep the cookie until the token expires, because a phone may close its browser at any time.
     let seconds = invited.expire_time.map(|end| end.seconds.saturating_sub(console.world.now() / 1_000_000));
     Ok((StatusCode::NO_CONTENT, [(SET_COOKIE, guard::build_cookie(request, token, seconds))]).into_response())
+}
+
+/// Returns the error message for a token that is too long for a cookie.
+pub fn describe_excess_length(token: &str) -> Option<String> {
+    let (length, limit) = (token.len(), guard::MAX_TOKEN_BYTES);
+    let why =
+        format!("this token has {length} characters, but a browser can keep only {limit}, so ask for a shorter one");
+    (length > limit).then(|| format::group_digits(&why))
 }
 
 /// Returns the caller identified by the request's cookie, or `None` if there is no valid cookie.

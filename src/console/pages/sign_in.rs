@@ -71,9 +71,10 @@ pub async fn submit(console: &Console, request: &Parts, params: &Params) -> Resp
 
     let token = params.get("token").trim_start_matches("Bearer ");
     if !guard::is_token(token) {
-        let error = "expected a token: one line of up to 4,000 characters that begins with eyJ";
-        context::log_failed_sign_in(request, error);
-        return render_page(request, params, Some(error));
+        let error = invitation::describe_excess_length(token)
+            .unwrap_or_else(|| "expected a token: one line of up to 4,000 characters that begins with eyJ".to_owned());
+        context::log_failed_sign_in(request, &error);
+        return render_page(request, params, Some(&error));
     }
     if let Err(problem) = context::identify_token_holder(console, request, Some(token)).await {
         return render_page(request, params, Some(&problem.message));
