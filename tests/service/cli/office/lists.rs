@@ -2,7 +2,8 @@
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
-use support::requests::{TABLE, close_table, create, deposit, settings, void};
+use support::older_tables::close_with_players;
+use support::requests::{TABLE, create, deposit, settings, void};
 use support::test_server::TestServer;
 
 use super::{OfficeCli, assert_contains};
@@ -44,10 +45,10 @@ async fn table_list_escapes_names_and_aligns_columns() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn table_list_of_a_player_warns_of_a_seat_at_a_closed_table() {
-    let mut server = TestServer::with_table(Pokerstars, true).await;
+    let server = TestServer::with_table(Pokerstars, true).await;
     let office = OfficeCli(server.address());
 
-    server.client.tables.close_table(close_table()).await.expect("a closed table");
+    close_with_players(&server.dealer, TABLE).await;
 
     for (options, is_listed, warns) in [
         ("--player player-1", false, true),
