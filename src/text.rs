@@ -100,6 +100,22 @@ pub(crate) fn escape_json(json: &str) -> Cow<'_, str> {
     escape_chars(json, |_, letter| letter > ' ' && is_unsafe_to_print(letter), push_json_escape)
 }
 
+/// Returns a sentence about the first character of `line` that only looks like ASCII, for a syntax error. Text that
+/// was copied from a web page or a word processor often has such characters.
+pub(crate) fn describe_lookalike(line: &str) -> Option<String> {
+    line.chars().find_map(|letter| {
+        let (name, remedy) = match letter {
+            '\u{a0}' | '\u{202f}' => ("a no-break space", "replace it with an ordinary space"),
+            _ if letter.is_whitespace() && !letter.is_ascii() => ("a special space", "replace it with an ordinary one"),
+            '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => ("an invisible character", "delete it"),
+            '\u{2010}'..='\u{2015}' | '\u{2212}' => ("a typographic dash", "replace it with -"),
+            '\u{2018}'..='\u{201f}' => ("a typographic quote", "replace it with a straight one"),
+            _ => return None,
+        };
+        Some(format!("The line has {name} (U+{:04X}): {remedy}", u32::from(letter)))
+    })
+}
+
 fn push_braced_escape(text: &mut String, letter: char) {
     text.extend(letter.escape_unicode());
 }

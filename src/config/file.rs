@@ -7,6 +7,7 @@ use std::path::Path;
 use toml_edit::{Document, Item, Value};
 
 use crate::input;
+use crate::text::describe_lookalike;
 
 /// The maximum file size, in KiB. A file with all options and their comments is about 8 KiB.
 const MAX_KIB: usize = 256;
@@ -70,23 +71,10 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<ConfigFileError>), 
     Ok((options, mistakes))
 }
 
-/// Names the likely cause of a syntax error in `line`, if it is hard to see. Text that was copied from a web page or a
-/// word processor often has such characters.
+/// Names the likely cause of a syntax error in `line`, if it is hard to see.
 fn advise_on_syntax(line: &str) -> String {
-    let lookalike = line.chars().find_map(|letter| {
-        let (name, remedy) = match letter {
-            '\u{a0}' | '\u{202f}' => ("a no-break space", "replace it with an ordinary space"),
-            _ if letter.is_whitespace() && !letter.is_ascii() => ("a special space", "replace it with an ordinary one"),
-            '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => ("an invisible character", "delete it"),
-            '\u{2010}'..='\u{2015}' | '\u{2212}' => ("a typographic dash", "replace it with -"),
-            '\u{2018}'..='\u{201f}' => ("a typographic quote", "replace it with a straight one"),
-            _ => return None,
-        };
-        Some(format!(". The line has {name} (U+{:04X}): {remedy}", u32::from(letter)))
-    });
-
-    match lookalike {
-        Some(advice) => advice,
+    match describe_lookalike(line) {
+        Some(advice) => format!(". {advice}"),
         None if line.contains('\\') => ". Write a path with backslashes in single quotes".to_owned(),
         None => String::new(),
     }
