@@ -97,6 +97,9 @@ fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error>
     if let Some((value, caveat)) = redact_secrets(arg, &values) {
         // Comment out the line, because without its secrets a URL could refer to something else.
         let _ = writeln!(text, "# {name} = {value} # {source}, {caveat}");
+        if id == "database" {
+            text.push_str("database = \"\" # fill this in: without the line, the dealer would start on SQLite\n");
+        }
         return Ok(text);
     }
 

@@ -59,9 +59,19 @@ fn printed_config_merges_all_sources() {
     // The printed configuration can be read back as a configuration file.
     let (printed, warnings) = out.split_once("razz-dealer: warning:").expect("the key files do not exist");
     assert_contains(warnings, &["a.key"]);
-    let (code, again) = run_with_config(printed, &["config", "print"], |_| {});
+    let (code, again) = run_with_config(printed, &["config", "print", "--database", "postgres://db/razz"], |_| {});
     assert_eq!(code, Some(0), "{again}");
     assert_contains(&again, &["\nmax-commands = 77 # from the file\n"]);
+}
+
+#[test]
+fn printed_config_without_its_database_url_is_refused() {
+    let printed = run_expecting(&["config", "print", "--database", "postgres://dealer:hunter2@db/razz"], 0).out;
+
+    let (code, out) = run_with_config(&printed, &["config", "print", "--strict"], |_| {});
+
+    assert_eq!(code, Some(2), "{out}");
+    assert_contains(&out, &["unsupported database URL"]);
 }
 
 #[test]
