@@ -63,7 +63,7 @@ impl WorkDir {
         std::fs::write(self.0.path().join(name), text).expect("written");
     }
 
-    pub fn expect_hint(&self, commands: &[&str], connect: &str, code: i32, hint: &str) {
+    fn expect_hint(&self, commands: &[&str], connect: &str, code: i32, hint: &str) {
         for command in commands {
             let error = self.run(&format!("{command} --connect {connect}"), code).err;
             let has_debug_text = ["::", "Error(", "transport error", "{"].iter().any(|text| error.contains(text));
@@ -252,8 +252,8 @@ fn export_accepts_the_same_time_formats_as_lists() {
         ("--from yesterday --until now", true),
         ("--until yesterday", false),
         ("--from 12h --until 9999-12-31", true),
-        ("--day 7d", false),
-        (&format!("--day {day}"), true),
+        ("--day 7d --time-zone UTC", false),
+        (&format!("--day {day} --time-zone UTC"), true),
         (&format!("--day {start} --time-zone Asia/Tokyo"), true),
         (&format!("--from {minute}"), true),
         (&format!("--from {minute} --time-zone America/Lima"), false),

@@ -9,8 +9,8 @@ use super::assert_contains;
 use super::error_hints::{CLIENT_COMMANDS, CONSOLE, WorkDir};
 use crate::identity::provider::run_openssl;
 
-/// A host name that the resolver reads as 127.0.0.1, but that the commands take for another machine.
-const REMOTE_NAME: &str = "0x7f000001";
+/// An address that Linux connects to 127.0.0.1, but that the commands take for another machine.
+const REMOTE_IP: &str = "::ffff:0.0.0.0";
 const TLS: &str = "--tls-certificate server.pem --tls-key server.key";
 
 /// Creates a folder with the key set `keys.json` and a platform's `token`.
@@ -56,11 +56,13 @@ fn plain_http_can_be_allowed_by_variable_option_or_file() {
 fn commands_send_no_token_to_another_machine_without_tls() {
     let folder = folder_with_token();
     let dealer = folder.serve("--token-keys keys.json");
-    let address = format!("{REMOTE_NAME}:{}", dealer.addr().port());
+    let address = format!("[{REMOTE_IP}]:{}", dealer.addr().port());
     let hint = format!("use --connect http://{address}");
 
-    folder.expect_hint(&CLIENT_COMMANDS, &format!("{address} --token-file token"), 3, &hint);
-    folder.expect_hint(&[CONSOLE], &address, 3, &hint);
+    let commands = CLIENT_COMMANDS.map(|command| format!("{command} --token-file token"));
+    for command in commands.iter().map(String::as_str).chain([CONSOLE]) {
+        assert_contains(&folder.run(&format!("{command} --connect {address}"), 3).err, &[&hint]);
+    }
 
     folder.run(&format!("tables --connect http://{address} --token-file token"), 0);
     folder.run(&format!("health --connect {address}"), 0);
@@ -72,12 +74,12 @@ fn commands_send_no_token_to_another_machine_without_tls() {
 fn bare_address_with_a_token_uses_tls_and_the_cas_of_the_system() {
     let folder = folder_with_token();
     let request = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=dealer";
-    let name = format!("-addext subjectAltName=DNS:{REMOTE_NAME} -addext basicConstraints=critical,CA:FALSE");
+    let name = format!("-addext subjectAltName=IP:{REMOTE_IP} -addext basicConstraints=critical,CA:FALSE");
     run_openssl(folder.path(), &format!("{request} {name} -out server.pem -keyout server.key"));
     let dealer = folder.serve(&format!("--token-keys keys.json {TLS}"));
 
     let mut list =
-        folder.command(&format!("tables --connect {REMOTE_NAME}:{} --token-file token", dealer.addr().port()));
+        folder.command(&format!("tables --connect [{REMOTE_IP}]:{} --token-file token", dealer.addr().port()));
     list.env("SSL_CERT_FILE", "server.pem");
     let listed = Process::spawn(list).finish(TIMEOUT);
 
