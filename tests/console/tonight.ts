@@ -66,7 +66,8 @@ async function adaptTable(): Promise<void> {
   const kept = "settings.rules=RULES_PRESET_FULL_TILT";
   const changed = "settings.stakes.small_bet=50&settings.time_to_act=3600";
   const body = new URLSearchParams(`${kept}&${changed}&stage=confirmed&request_id=adapt`);
-  body.set("before", kept);
+  // The ante and the bring-in are emptied, so that they follow the small bet.
+  body.set("before", `${kept}&settings.stakes.ante=4&settings.stakes.bring_in=5`);
   body.set("table_id", location.pathname.split("/")[2]);
   const response = await fetch("/do/change-table", { method: "POST", body });
   if (!response.redirected) throw new Error(await response.text());
