@@ -182,6 +182,15 @@ pub fn wait(child: &mut Child, within: Duration) -> ExitStatus {
     eventually_blocking(within, "the end of a process", || child.try_wait().expect("a process to wait for"))
 }
 
+/// Gives an existing SQLite file a deck key if it has none, so that `serve` starts. Many tests write their hands with a
+/// key that is only in memory.
+pub fn provide_deck_key(database: &Path) {
+    let key = database.with_added_extension("key");
+    if database.exists() && !key.exists() {
+        keyfile::load_or_create(&key, &World::system()).expect("a deck key");
+    }
+}
+
 /// A running `razz-dealer serve` process. Dropping this value kills the process with SIGKILL.
 pub struct ServeProcess {
     child: Child,
@@ -190,14 +199,9 @@ pub struct ServeProcess {
 }
 
 impl ServeProcess {
-    /// Starts a dealer on a free port, with the SQLite file `database`. An existing file without a deck key gets a new
-    /// one, because many tests write its hands with a key that is only in memory.
+    /// Starts a dealer on a free port, with the SQLite file `database`.
     pub fn start(database: &Path) -> ServeProcess {
-        let key = database.with_added_extension("key");
-        if database.exists() && !key.exists() {
-            keyfile::load_or_create(&key, &World::system()).expect("a deck key");
-        }
-
+        provide_deck_key(database);
         let url = format!("sqlite:{}", database.display());
         ServeProcess::spawn(command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]))
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use prost_reflect::{DescriptorPool, DynamicMessage};
 use razz_dealer::pb;
-use support::command::{OutputWithTimeout, ServeProcess, command};
+use support::command::{OutputWithTimeout, ServeProcess, command, provide_deck_key};
 use support::test_dealer::TestDb;
 use support::wait::WithTimeout;
 use tempfile::TempDir;
@@ -104,6 +104,9 @@ impl Receiver {
         serve.args(["--webhook-url", &self.url(path), "--webhook-secret-file", "secrets"]);
         if let TestDb::Postgres(fleet) = db {
             serve.args(["--key-file", &fleet.key_file()]);
+        }
+        if let TestDb::Sqlite(folder) = db {
+            provide_deck_key(&folder.path().join("x.db"));
         }
         serve.current_dir(&self.folder).env("SSL_CERT_FILE", "tls.crt").env_remove("SSL_CERT_DIR");
         serve.env("RAZZ_WEBHOOK_TIMEOUT_MS", "120000");
