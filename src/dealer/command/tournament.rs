@@ -55,7 +55,9 @@ impl Dealer {
         }
 
         let _permit = state.permits.acquire_read().await?;
-        let is_turned_off = find_tournament_tables(state, &key, 1, &TableSettings::stops_in_outage).await?.is_empty()
+        // Heartbeats show that a table has the setting, which saves the search in the usual case.
+        let is_turned_off = read_clock(state, &key).await?.0.alive_at.is_none()
+            && find_tournament_tables(state, &key, 1, &TableSettings::stops_in_outage).await?.is_empty()
             && !find_tournament_tables(state, &key, 1, &|table| !table.stops_in_outage()).await?.is_empty();
         Ok(if is_turned_off { settings } else { settings.with_stops_in_outage() })
     }

@@ -255,7 +255,7 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
     };
 
     // These are the features that the errors name, in the order of the calls.
-    let features = "a currency, a reference, a currency, a reference, a currency, a tournament table, sit_out_limit, \
+    let features = "a currency, a reference, a currency, a reference, a currency, stops_in_outage, sit_out_limit, \
                     sit_out_limit, a player's display_name, play_on, CloseTable with after_hand";
     assert_eq!(features.split(", ").count(), calls().len());
     let too_early =

@@ -1,10 +1,8 @@
 //! Tests of tournaments while play is stopped.
 
 use razz_dealer::client::{error_info_value, reason};
-use razz_dealer::engine::{Currency, Micros, TournamentClock, TournamentKey};
 use razz_dealer::pb;
 use razz_dealer::store::staff::StaffKind;
-use razz_dealer::store::tournaments::ClockChange;
 use support::on_both_stores;
 use support::requests::{TABLE, add_chips, deal, leave_seat, pause, resume, resume_play, stop_play};
 use support::test_dealer::{TestDb, context};
@@ -27,22 +25,16 @@ fn micros(record: Option<&pb::StaffRecord>) -> i64 {
     time.seconds * 1_000_000 + i64::from(time.nanos / 1000)
 }
 
-/// Stores the clock of `TABLE`. Without its row, a stop uses an estimate of the database's time, which can be behind.
-async fn store_clock(server: &mut TestServer) {
-    let mut settings = server.table().await.settings.expect("settings");
-    let start = Micros(tournament_mut(&mut settings).start_time.expect("a start").seconds * 1_000_000);
-    let key = TournamentKey { currency: Currency::new(&settings.currency).expect("a currency"), start };
-
-    let clock = TournamentClock::new(start);
-    let change = ClockChange { key: &key, old: clock, new: clock };
-    assert!(server.store.parts().clocks.expect("a store").change_clock(change).await.expect("stored"));
+/// Leaves the stored clock of `TABLE` without heartbeats, so that a slow machine causes no outage.
+async fn turn_off_heartbeats(server: &mut TestServer) {
+    server.update_table(cup_settings(60, false), &["tournament.stops_in_outage"]).await;
 }
 
 async fn r43_clock_runs_only_without_a_stop_and_a_pause(db: &TestDb) {
     let mut server = serve_without_jobs(db).await;
     let cup = cup_settings(60, false);
     open_table(&mut server.client, TABLE, &cup, &[1, 2, 3, 4]).await;
-    store_clock(&mut server).await;
+    turn_off_heartbeats(&mut server).await;
     let stop = server.client.staff.stop_play(stop_play()).await.expect("stopped").into_inner().record;
     server.client.staff.stop_play(stop_play()).await.expect("only a record");
 
@@ -105,7 +97,7 @@ async fn stop_leaves_later_tournaments_alone(db: &TestDb) {
 async fn any_dealer_applies_a_stop_to_the_clocks(db: &TestDb) {
     let mut server = serve_without_jobs(db).await;
     open_table(&mut server.client, TABLE, &cup_settings(60, false), &[]).await;
-    store_clock(&mut server).await;
+    turn_off_heartbeats(&mut server).await;
     let jobs = tokio::spawn(std::sync::Arc::clone(&server.dealer).run_clock());
 
     let mut times = Vec::new();
