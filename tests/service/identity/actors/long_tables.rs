@@ -15,8 +15,8 @@ use super::{AuthServer, cash_settings, seat_two_players, staff_client};
 
 support::on_both_stores!(cause_is_found_if_records_end_near_the_end_of_a_block, cause_is_found_beyond_the_cache: slow);
 
-/// The table's creation, two seats, and the request that is to be found.
-const FIRST_RECORDS: i32 = 4;
+/// The table's creation, two seats, an update, and the request that is to be found.
+const FIRST_RECORDS: i32 = 5;
 
 /// Returns the settings of a running tournament, where a player who sits out is still dealt in.
 fn tournament_settings() -> pb::TableSettings {
@@ -54,8 +54,11 @@ async fn play_against_absent_player(server: &AuthServer, client: &mut Client, nu
 async fn check_lengths(db: &TestDb, lengths: &[i32]) {
     let server = AuthServer::with_store(db.store().await).await;
     seat_two_players(&server, tournament_settings()).await;
-    staff_client(&server, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     let mut other = staff_client(&server, "other").await;
+    // This server writes no heartbeats, so a slow run would count as an outage, which adds a record.
+    let run_on = ask::update(tournament_settings(), &["tournament.stops_in_outage"]);
+    other.tables.update_table(run_on).await.expect("updated");
+    staff_client(&server, "desk").await.tables.sit_out(ask::sit_out(1)).await.expect("sat out");
     let desk = pb::Actor { r#type: pb::ActorType::Caller.into(), name: "desk".to_owned(), indirect: true };
 
     let mut records = FIRST_RECORDS;
