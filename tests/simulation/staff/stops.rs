@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use razz_dealer::engine::{ClockHold, Micros, TableEvent};
 use razz_dealer::record::TableRecord;
+use razz_dealer::store::staff::SHARED_CASE;
 use razz_dealer::store::staff::StaffKind::{self, Pause, Reopen, Resume, Stop};
 
 use super::{CASH, RUNS, StaffSimulation, TOURNAMENT};
@@ -109,7 +110,7 @@ fn stops_of_play_hold_under_random_faults() {
             let simulation = StaffSimulation::new(Rc::clone(fleet), seed);
             callers.spawn_local(async move {
                 simulation.set_up().await;
-                tokio::join!(simulation.run_players(), simulation.manage_cases(""), simulation.run_operator());
+                tokio::join!(simulation.run_players(), simulation.manage_cases(SHARED_CASE), simulation.run_operator());
                 (simulation.currency, simulation.deposited.get(), simulation.covered.into_inner())
             });
         });
