@@ -144,4 +144,9 @@ impl LineIndex<'_> {
     pub fn line_at_offset(&self, position: usize) -> usize {
         self.first + self.starts.partition_point(|&start| start <= position)
     }
+
+    /// Returns the line that has this number in the file.
+    pub fn text_of_line(&self, line: usize) -> &str {
+        self.text.lines().nth(line - self.first).unwrap_or_default()
+    }
 }

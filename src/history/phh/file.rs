@@ -11,6 +11,7 @@ use super::error::LineIndex;
 use super::fields::Fields;
 use super::parts::{Part, Parts};
 use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, play, read_hand};
+use crate::text::describe_lookalike;
 
 /// The `variant` codes of the other games in the PHH specification. A code that is not listed here may be a misspelling
 /// of `FR` (Razz).
@@ -232,7 +233,13 @@ fn parse_toml<'a>(lines: &LineIndex<'a>) -> LineResult<Document<&'a str>> {
     Document::parse(lines.text).map_err(|error| {
         // Attribute an error at the end of the text to the last non-empty line.
         let position = error.span().map_or(0, |span| span.start).min(lines.text.trim_end().len());
-        (lines.line_at_offset(position), Problem::NotToml(error.message().trim().replace('\n', ", ")))
+        let line = lines.line_at_offset(position);
+
+        let mut why = error.message().trim().replace('\n', ", ");
+        if let Some(advice) = describe_lookalike(lines.text_of_line(line)) {
+            why = format!("{why}. {advice}");
+        }
+        (line, Problem::NotToml(why))
     })
 }
 

@@ -102,6 +102,16 @@ fn cards_shown_before_showdown_must_match_cards_dealt_so_far() {
 }
 
 #[test]
+fn syntax_error_names_a_no_break_space() {
+    let mut files = Files::new();
+    files.add("pasted.phh", &replace_once(ANTE_STEAL, "bring_in =", "bring_in\u{a0}="));
+
+    let run = replay(&files, &[]);
+
+    assert!(run.lines[0].contains("line 4: ") && run.lines[0].contains("a no-break space"), "{}", run.lines[0]);
+}
+
+#[test]
 fn replay_reports_one_chip_difference() {
     let mut files = Files::new();
     // The second player sits in seat 5.
