@@ -10,7 +10,7 @@ use super::options::Format;
 use super::service::{ListCall, Pages, Service};
 use crate::cli::args::times::{Period, format_local_time};
 use crate::cli::args::zone;
-use crate::cli::exit::{CLEAN, UNUSABLE};
+use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{advise, warn, write};
 use crate::engine::PlayerId;
 use crate::lists::{Cell, Column, csv_line};
@@ -37,8 +37,8 @@ pub(super) struct ListLayout {
     hints: Vec<&'static str>,
     /// How to read the rows. It follows them in text output, and is advice with CSV and JSON.
     note: Option<&'static str>,
-    /// Whether the report has skipped entries of the signed log.
-    has_unreadable_entries: bool,
+    /// The entries of the signed log that a report includes and lacks.
+    coverage: pb::ReportCoverage,
 }
 
 impl ListLayout {
@@ -61,7 +61,7 @@ impl ListLayout {
             fields,
             hints,
             note: None,
-            has_unreadable_entries: false,
+            coverage: pb::ReportCoverage::default(),
             totals: Vec::new(),
             zone: TimeZone::UTC,
             names: TableNames::default(),
@@ -85,12 +85,18 @@ impl ListLayout {
         let counts =
             json!({"entry_count": entry_count, "pending_count": pending_count, "unreadable_count": unreadable_count});
         let layout = ListLayout::new(&format!("{subject}{mark}"), Some(currency));
-        ListLayout { has_unreadable_entries: unreadable_count > 0, ..layout }.with_json_field("coverage", counts)
+        ListLayout { coverage, ..layout }.with_json_field("coverage", counts)
     }
 
-    /// Returns the exit code of a report. Pending entries do not make it fail, because they are only a delay.
+    /// Returns the exit code of a report, which fails if the report is incomplete.
     pub const fn exit_code(&self) -> u8 {
-        if self.has_unreadable_entries { UNUSABLE } else { CLEAN }
+        if self.coverage.unreadable_count > 0 {
+            UNUSABLE
+        } else if self.coverage.pending_count > 0 {
+            UNAVAILABLE
+        } else {
+            CLEAN
+        }
     }
 
     pub fn with_currency_chosen(self, is_currency_chosen: bool) -> ListLayout {

@@ -42,13 +42,12 @@ tables are shown by name, followed by the ID if the name is ambiguous. Older tab
 or currency gives an empty result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
 
 Exit codes:
-* 0: the output was printed, even if it is empty, lists suspects, or was cut short by a reader such as `head`. A report
-  that has not counted the latest records yet prints a warning, and has `(incomplete)` in its title.
+* 0: the output is complete, even if it is empty, lists suspects, or was cut short by --limit or a reader such as `head`.
 * 1: the books do not balance, or `rebuild` found a fork. Run `razz-dealer reconcile`.
 * 2: wrong usage, the service rejected the call or is too old to support it, or a record cannot be read. In that last
   case everything else is printed, and standard error says what is missing.
-* 3: the service is unavailable, or the disk is full. Discard any output: CSV and JSON are written page by page, so they
-  may be incomplete.")]
+* 3: the service is unavailable, the disk is full, or the report has not counted all records yet. Discard any output, and
+  try again later.")]
 pub(in crate::cli) enum Report {
     /// Show the rake by day, table or player.
     Rake(rake::RakeArgs),

@@ -1,4 +1,4 @@
-//! A list or report that cannot read some records prints the others, and then fails.
+//! A list or report that lacks records prints the others, and then fails.
 
 use razz_dealer::pb;
 use support::test_dealer::TestDb;
@@ -37,8 +37,8 @@ async fn transfers_of_all_currencies_continue_after_an_unreadable_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn report_fails_for_unreadable_entries_but_not_for_pending_ones() {
-    for (pending_count, unreadable_count, code) in [(0, 0, 0), (0, 1, 2), (1, 0, 0), (1, 1, 2)] {
+async fn exit_code_of_a_report_says_whether_a_retry_can_help() {
+    for (pending_count, unreadable_count, code) in [(0, 0, 0), (0, 1, 2), (1, 0, 3), (1, 1, 2)] {
         let office = start_mock(move |(): ()| {
             let row = pb::RakeReportRow { day: "2027-01-31".to_owned(), hand_count: 2, rake: 64, ..Default::default() };
             let coverage = Some(pb::ReportCoverage { entry_count: 9, pending_count, unreadable_count });
