@@ -28,7 +28,7 @@ from .requests import build
 class {Async}Each:
     """List methods that iterate over the items of all pages, fetching each page on demand.
 
-    If the dealer left out anything unreadable, a list raises `RazzError` after its last item.
+    If the dealer left anything out, a list raises `RazzError` after its last item.
     """
 
     def __init__(self, caller: {Async}Caller) -> None:

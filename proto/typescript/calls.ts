@@ -158,7 +158,7 @@ export class Caller {
     }
   }
 
-  /** Yields the items in the field `list` of every page, and then throws if anything was unreadable. */
+  /** Yields the items in the field `list` of every page, and then throws if the dealer left anything out. */
   async *items(method: DescMethodUnary, list: string, request: Fields, options?: CallOptions): AsyncGenerator<unknown> {
     const omissions = new Omissions();
 

@@ -43,7 +43,7 @@ type ListMethods = {
 export type Client = CallMethods & {
   /**
    * Iterates over the items of all pages of a list, as in `for await (const hand of client.each.listHands())`. If the
-   * dealer left out anything unreadable, it throws a `RazzError` after the last item.
+   * dealer left anything out, it throws a `RazzError` after the last item.
    */
   readonly each: ListMethods;
   /**

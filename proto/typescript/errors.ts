@@ -6,7 +6,7 @@ import { BadRequestSchema, ErrorInfoSchema, RetryInfoSchema } from "./gen/google
 
 export type Reason = Exclude<keyof typeof ErrorReason, "UNSPECIFIED">;
 
-type Info = { reason: string; metadata: Record<string, string> };
+type Info = { reason?: string; metadata: Record<string, string> };
 
 function infoOf(cause: ConnectError): Info | undefined {
   return cause.findDetails(ErrorInfoSchema).find(({ domain }) => domain === "razz.dealer.v1");

@@ -1,4 +1,4 @@
-// `each` yields what there is, and then fails if anything was unreadable. `test_lists.py` does this for Python.
+// `each` yields what there is, and then fails if the dealer left anything out. `test_lists.py` does this for Python.
 //
 // Every list of `incomplete_lists.json` has two items.
 
@@ -9,7 +9,7 @@ import * as razz from "razz-dealer";
 import { failure } from "./cases.js";
 import { type Entry, serve } from "./serve.js";
 
-type List = { call: string; pages: object[]; metadata: Record<string, string> };
+type List = { call: string; pages: object[]; reason: string | null; metadata: Record<string, string> };
 const LISTS: List[] = JSON.parse(readFileSync(new URL("incomplete_lists.json", import.meta.url), "utf8"));
 
 /** Starts a server that sends these pages, and returns the library's iterator over them. */
@@ -28,20 +28,19 @@ async function each(t: TestContext, entry: Entry, call: string, pages: object[])
 }
 
 for (const entry of ["node", "web"] as const) {
-  for (const { call, pages, metadata } of LISTS) {
+  for (const { call, pages, reason, metadata } of LISTS) {
     test(`${entry}: an incomplete ${call} fails after its last item`, async (t) => {
       const items = await each(t, entry, call, pages);
 
       const ends = [(await items.next()).done, (await items.next()).done];
       const error = await failure(items.next());
 
-      deepEqual([ends, error.reason, error.metadata], [[false, false], "RECORD_DAMAGED", metadata]);
+      deepEqual([ends, error.reason ?? null, error.metadata], [[false, false], reason, metadata]);
     });
   }
 
-  test(`${entry}: a report that only lags does not fail`, async (t) => {
-    const page = { results: [{}], coverage: { pendingCount: "5" } };
-    const items = await each(t, entry, "ReportService/ListResults", [page]);
+  test(`${entry}: a complete report does not fail`, async (t) => {
+    const items = await each(t, entry, "ReportService/ListResults", [{ results: [{}], coverage: { entryCount: "5" } }]);
 
     await items.next();
 

@@ -1,4 +1,4 @@
-"""`each` yields what there is, and then fails if anything was unreadable. `lists.ts` does this for TypeScript.
+"""`each` yields what there is, and then fails if the dealer left anything out. `lists.ts` does this for TypeScript.
 
 Every list of `incomplete_lists.json` has two items.
 """
@@ -50,10 +50,10 @@ class Lists(unittest.TestCase):
                     next(items)
 
                 error = caught.exception
-                self.assertEqual((error.reason, error.metadata), ("RECORD_DAMAGED", case["metadata"]))
+                self.assertEqual((error.reason, error.metadata), (case["reason"], case["metadata"]))
 
-    def test_a_report_that_only_lags_does_not_fail(self) -> None:
-        items = self.each("ReportService/ListResults", [{"results": [{}], "coverage": {"pendingCount": "5"}}])
+    def test_a_complete_report_does_not_fail(self) -> None:
+        items = self.each("ReportService/ListResults", [{"results": [{}], "coverage": {"entryCount": "5"}}])
 
         self.assertEqual(len(list(items)), 1)
 
