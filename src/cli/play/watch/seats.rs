@@ -84,7 +84,7 @@ fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>)
     let name = fit_to_column(&row.name, name_width(width));
     let bet = row.player.filter(|player| player.bet > 0).map(|player| player.bet.to_string()).unwrap_or_default();
     let mark = if is_turn { '>' } else { ' ' };
-    let cards = row.player.map(|player| draw_cards(&player.cards, folded));
+    let cards = row.player.map(|player| draw_cards(player, folded));
 
     // The narrow layout has the cards before the chips, and the wide one after them.
     let line = if width < NARROW_WIDTH {
@@ -115,8 +115,9 @@ fn abbreviate_chips(chips: i64) -> String {
 const CARDS_WIDTH: usize = 22;
 
 /// Renders a player's seven card positions: two down cards, four up cards and the last down card.
-fn draw_cards(cards: &[String], folded: bool) -> Line {
+fn draw_cards(player: &pb::HandPlayer, folded: bool) -> Line {
     const PLACES: usize = 7;
+    let is_mucked = player.status() == pb::HandPlayerStatus::Mucked;
     (0..PLACES).fold(Line::default(), |line, place| {
         let gap = match place {
             0 => "",
@@ -124,8 +125,10 @@ fn draw_cards(cards: &[String], folded: bool) -> Line {
             _ => " ",
         };
         let line = line.add(Style::Plain, gap);
-        match cards.get(place).map(String::as_str) {
+        match player.cards.get(place).map(String::as_str) {
             None => line.add(Style::Plain, "  "),
+            // The dealer may send an opponent's mucked cards, but R32 shows them only in the history.
+            Some(_) if is_mucked && matches!(place, 0 | 1 | 6) => line.join(draw_card("??")),
             Some(known) if folded => line.add(Style::Faint, &card_text_and_style(known).0),
             Some(known) => line.join(draw_card(known)),
         }

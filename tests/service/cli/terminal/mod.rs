@@ -107,6 +107,18 @@ fn assert_text_eq(found: &str, expected: &str) {
 }
 
 #[test]
+fn mucked_hand_stays_face_down() {
+    let mut table = sample_table();
+    let bob = &mut table.hand.as_mut().expect("a hand").players[1];
+    *bob = hand_player(2, "bob", 400, 0, "As 3d 5h 7c 9s Jc 2d");
+    bob.status = HandPlayerStatus::Mucked.into();
+
+    let screen = render(&scene(&table), 100, 24);
+
+    assert!(screen.contains("?? ??  5♥ 7♣ 9♠ J♣  ??  mucked"), "{screen}");
+}
+
+#[test]
 fn wide_terminal_shows_the_full_table() {
     let table = sample_table();
     let events = ["Fifth street.", "Seat 2 bets 40.", "Seat 4 calls 40, all-in."].map(str::to_owned);
