@@ -5,7 +5,7 @@ use razz_dealer::client::reason;
 use razz_dealer::identity::Role;
 use razz_dealer::pb;
 use support::http2::RawClient;
-use support::requests::{TABLE, close_table, create, deposit, player, settings, take_seat};
+use support::requests::{TABLE, close_after_hand, create, deposit, player, settings, take_seat};
 use support::wait::{WithTimeout, eventually};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -36,7 +36,7 @@ async fn watch(dealer: &SmallDealer, raw: &mut RawClient, player: &str) -> Resul
 }
 
 async fn assert_streams_continue(dealer: &SmallDealer, streams: &mut [RecvStream]) {
-    manage_table(dealer, "CloseTable", &close_table()).await;
+    manage_table(dealer, "CloseTable", &close_after_hand()).await;
     for stream in streams {
         expect_event(stream).await;
     }
