@@ -91,6 +91,8 @@ def audit_state(sandbox, questions):
 
         if summary["state"]["full"]:
             summary["state"]["last_full_check"] = "now"
+        if summary["state"].get("closed_until"):
+            summary["state"]["closed_until"] = "an hour ago"
         yield {name: summary[name] for name in ("state", "findings", "hands", "tables", "chips")}
 
 
