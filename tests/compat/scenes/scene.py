@@ -8,7 +8,7 @@ from harness.keys import CARD_KEY
 from harness.service import wait_for
 from probes.basic_probes import passive_action
 
-RAKE = {"amount": 1, "step": 20, "caps": [{"player_count": 2, "max_rake": 5}]}
+RAKE = {"amount": 1, "step": 20, "caps": [{"player_count": count, "max_rake": 5} for count in range(2, 9)]}
 EXPORT_FORMATS = {"phh": "PHH", "pokerstars": "POKERSTARS", "json": "JSON_LINES", "csv": "CSV"}
 
 

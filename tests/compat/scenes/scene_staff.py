@@ -12,7 +12,8 @@ def player(name, **claims):
 
 def private_table(scene):
     """The guest cat has no seat, dan has a seat but is no guest, and eve is a stranger."""
-    settings = {"currency": CURRENCY, "self_service": True, "guests": {"player_ids": ["ann", "bob", "cat"]}}
+    guests = {"player_ids": ["ann", "bob", "cat"]}
+    settings = {"currency": CURRENCY, "self_service": True, "time_to_act": "300s", "guests": guests}
     with scene.unrepeated():
         table_id = scene.table("Private", ["ann", "bob"], **settings)
         for name in ("cat", "dan", "eve"):
@@ -53,7 +54,7 @@ def suspensions(scene):
 
 
 def cases(scene):
-    """The player xia has the shared case, two other open ones and an ended one. The player yan has no wallet."""
+    """The player xia has an unnamed case, two open named ones and an ended one. The player yan has no wallet."""
     with scene.unrepeated():
         table_id = scene.table("Cases", [], currency=CURRENCY)
         scene.write("Deposit", player_id="xia", currency=CURRENCY, amount=2000)
