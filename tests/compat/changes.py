@@ -35,6 +35,27 @@ CHANGES = [
             r'(?<="level = )4(?=\\n")': "3",
         },
     ),
+    Change(
+        "`reconcile` and `backup` use the deck keys that `serve` would find",
+        ("*/sqlite/commands",),
+        {r'"decks_not_opened":(\d+),"decks_opened":0': r'"decks_not_opened":0,"decks_opened":\1'},
+    ),
+    Change(
+        "Each suspension without a `case_id` opens its own case",
+        ("*/cases",),
+        {r'(?<="try-27"}\],{"refused":null,"open_cases":\[\[")(?=")': "unnamed-5bb52df943534909"},
+    ),
+    # The command before this one opens the player's second case.
+    Change(
+        "A reinstatement or a seizure without an id fails if several such cases are open",
+        ("*/office",),
+        {r'(?<="reinstate tom --connect {service} --reason test"\],{"code":)0': "2"},
+    ),
+    Change(
+        "A list of rake caps needs an entry for every number of players",
+        ("f8e0dd4/json-errors",),
+        {r'(?=\\"rake\\": {\\"amount)': r'\\"seat_count\\": 2, '},
+    ),
 ]
 
 
