@@ -306,7 +306,8 @@ class Steps(DirectedRoom):
     def test_a_tournament_that_an_unfinished_upgrade_stops_continues_after_it(self) -> None:
         def finish_upgrade_and_restart() -> None:
             with expecting("UPGRADE_NOT_FINISHED"):
-                return main()
+                main()
+                return
             refusals.append(self.run_to_end(self.program, "migrate", "--finish", "--database", self.database))
             crash()
 
