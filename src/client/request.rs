@@ -161,7 +161,7 @@ fn with_timeout<T: Clone>(body: &T, within: Duration) -> tonic::Request<T> {
 const DEADLINE_EXCEEDED: &str = "DEADLINE_EXCEEDED";
 
 impl FailedCall {
-    pub(super) fn new(reason: &str, again: bool, message: &str) -> FailedCall {
+    pub(crate) fn new(reason: &str, again: bool, message: &str) -> FailedCall {
         FailedCall { reason: reason.to_owned(), again, message: message.to_owned(), facts: BTreeMap::new() }
     }
 

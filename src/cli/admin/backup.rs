@@ -7,8 +7,8 @@ use tempfile::TempPath;
 
 use crate::audit::{self, AuditResult, Progress, Report, Scope};
 use crate::cli::args::database;
+use crate::cli::args::deck_check::DeckCheckArgs;
 use crate::cli::args::log_keys::DefaultKeyFiles;
-use crate::cli::audit::deck_check::DeckCheckArgs;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};

@@ -2,7 +2,6 @@
 
 pub mod cards;
 mod checkpoint_files;
-pub(super) mod deck_check;
 pub(super) mod evidence;
 pub mod export;
 mod opening;

@@ -9,8 +9,8 @@ use std::time::Duration;
 use anyhow::Context;
 use tokio::task::spawn_blocking;
 
-use super::live_room::{self, Purpose};
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::live_room::{self, Purpose};
 use crate::cli::args::{database, error_hints};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE, exit_code};
 use crate::cli::output::{format_error_chain, warn};

@@ -5,9 +5,9 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::live_room;
 use crate::cli::args::parse_chips;
 use crate::cli::exit::CLEAN;
-use crate::cli::lab::live_room;
 use crate::cli::output::warn;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Client};

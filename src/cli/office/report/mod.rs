@@ -42,12 +42,12 @@ tables are shown by name, followed by the ID if the name is ambiguous. Older tab
 or currency gives an empty result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
 
 Exit codes:
-* 0: the output is complete, even if it is empty, lists suspects, or was cut short by --limit or a reader such as `head`.
+* 0: the output is complete, even if it is empty, lists suspects, or was cut short by --limit or by `head`.
 * 1: the books do not balance, or `rebuild` found a fork. Run `razz-dealer reconcile`.
 * 2: wrong usage, the service rejected the call or is too old to support it, or a record cannot be read. In that last
   case everything else is printed, and standard error says what is missing.
-* 3: the service is unavailable, the disk is full, or the report has not counted all records yet. Discard any output, and
-  try again later.")]
+* 3: the service is unavailable, the disk is full, or the report has not counted all records yet. Discard any output,
+  and try again later.")]
 pub(in crate::cli) enum Report {
     /// Show the rake by day, table or player.
     Rake(rake::RakeArgs),

@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use anyhow::Context;
-use tonic::{Code, Status};
 
 use crate::cli::args::database::postgres_settings;
 use crate::cli::output::warn;
-use crate::client::{Address, Client};
+use crate::client::{Address, Client, FailedCall};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::bots::is_bot;
 use crate::lab::load::is_load_player;
@@ -31,7 +30,7 @@ struct LiveRoom(String);
 
 /// What `load` does with a database.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(in crate::cli) enum Purpose {
     Play,
     Scratch,
 }
@@ -44,7 +43,7 @@ enum Inspection {
 }
 
 /// Fails if the database may belong to a live room. This only reads, and does not migrate the database.
-pub(super) async fn check_database(url: &str, config: &PostgresConfig, purpose: Purpose) -> anyhow::Result<()> {
+pub(in crate::cli) async fn check_database(url: &str, config: &PostgresConfig, purpose: Purpose) -> anyhow::Result<()> {
     let url = DatabaseUrl::parse(url)?;
     let sign = match inspect_database(&url, config, purpose).await.with_context(|| format!("database {url}"))? {
         Inspection::NoRisk => return Ok(()),
@@ -83,7 +82,7 @@ async fn inspect_database(
 }
 
 /// Fails if the services' database may belong to a live room. They share it, so one answer is enough.
-pub(super) async fn check_services(addresses: &[Address]) -> anyhow::Result<()> {
+pub(in crate::cli) async fn check_services(addresses: &[Address]) -> anyhow::Result<()> {
     let mut failure = None;
     for address in addresses {
         match check_service(Client::lazy(address.clone()), address).await {
@@ -98,16 +97,14 @@ pub(super) async fn check_services(addresses: &[Address]) -> anyhow::Result<()> 
 }
 
 fn is_access_denied(error: &anyhow::Error) -> bool {
-    error
-        .downcast_ref::<Status>()
-        .is_some_and(|status| matches!(status.code(), Code::Unauthenticated | Code::PermissionDenied))
+    error.downcast_ref::<FailedCall>().is_some_and(|call| ["NOT_AUTHENTICATED", "NOT_ALLOWED"].contains(&&*call.reason))
 }
 
 /// Fails if the service has access control, and wallets that neither `bots` nor `load` created.
 pub(in crate::cli) async fn check_service(mut client: Client, address: &Address) -> anyhow::Result<()> {
     let unchecked = || format!("cannot check whether {address} is a live room (--allow-live-room skips the check)");
     let info = within_timeout(client.server.get_server_info(pb::GetServerInfoRequest {})).await;
-    let info = info.with_context(unchecked)?;
+    let info = info.with_context(unchecked)?.into_inner();
     if info.sandbox {
         return Ok(());
     }
@@ -122,9 +119,9 @@ pub(in crate::cli) async fn check_service(mut client: Client, address: &Address)
     Err(LiveRoom(sign).into())
 }
 
-async fn within_timeout<T>(call: impl Future<Output = Result<tonic::Response<T>, Status>>) -> Result<T, Status> {
+async fn within_timeout<T>(call: impl Future<Output = Result<T, impl Into<FailedCall>>>) -> Result<T, FailedCall> {
     let response = tokio::time::timeout(CALL_TIMEOUT, call).await;
-    Ok(response.map_err(|_| Status::unavailable("no response"))??.into_inner())
+    response.map_err(|_| FailedCall::new("NO_ANSWER", true, "no response"))?.map_err(Into::into)
 }
 
 /// Whether `bots` or `load` can have created this wallet. The house gets one when their rake is collected.
@@ -170,11 +167,11 @@ async fn search_store(store: &dyn Store) -> Result<Option<String>, StoreError> {
 }
 
 /// Returns the first wallet that neither `bots` nor `load` created.
-async fn search_service(mut client: Client) -> Result<Option<String>, Status> {
+async fn search_service(mut client: Client) -> Result<Option<String>, FailedCall> {
     let mut request =
         pb::ListWalletsRequest { all_currencies: true, page_size: PAGE_SIZE.into(), ..Default::default() };
     loop {
-        let page = within_timeout(client.wallets.list_wallets(request.clone())).await?;
+        let page = within_timeout(client.wallets.list_wallets(request.clone())).await?.into_inner();
         let found = page.wallets.into_iter().map(|wallet| wallet.player_id).find(|player| !is_test_wallet(player));
         if found.is_some() || page.next_page_token.is_empty() {
             return Ok(found);
