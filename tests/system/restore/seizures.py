@@ -6,6 +6,7 @@ from contextlib import closing
 from hashlib import sha256
 from uuid import uuid4
 
+import connections
 import text_files
 from incident import ODD_TEXT, back_up, balance, start_room
 from support import Object
@@ -168,6 +169,8 @@ def check(terminal: Terminal) -> None:
         half_a_seizure_is_never_listed_as_a_withdrawal(terminal)
         seizure_keeps_its_place_after_a_clock_step(terminal)
         each_line_keeps_the_case_of_its_record(terminal)
+    else:
+        connections.check(terminal, dealer)
     no_deposit_is_suggested_for_a_seizure(terminal)
     list_warns_that_the_victims_may_have_their_chips_back(terminal)
     refund_waits_for_a_seizure_that_was_not_booked(terminal, dealer)
