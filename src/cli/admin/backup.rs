@@ -6,9 +6,9 @@ use anyhow::{Context, bail, ensure};
 use tempfile::TempPath;
 
 use crate::audit::{self, AuditResult, Progress, Report, Scope};
-use crate::cli::args::database;
 use crate::cli::args::deck_check::DeckCheckArgs;
 use crate::cli::args::log_keys::DefaultKeyFiles;
+use crate::cli::args::{database, room_config};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
@@ -191,7 +191,8 @@ async fn reconcile_copy(path: &Path, scope: &Scope) -> anyhow::Result<Report> {
 
 /// Returns one output line for each key that encrypts decks in the copy.
 fn describe_deck_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &BackupSummary) -> Vec<String> {
-    let files = read_keys(args.keys.key_file.iter().cloned(), url.key_path(), |path| Ok(keyfile::load(path)?));
+    let named = room_config::deck_key_files(url, &args.keys).key_file;
+    let files = read_keys(named.into_iter(), url.key_path(), |path| Ok(keyfile::load(path)?));
     let lines = copied.deck_keys.iter().map(|(id, decks)| {
         let found = files.iter().find(|(_, keys)| keys.ids().any(|key| *id == key.0));
         let file = found.map_or("NO FILE FOUND (see --key-file)", |(name, _)| name.as_str());

@@ -2,7 +2,7 @@
 
 use anyhow::{Context, ensure};
 
-use crate::cli::args::deck_keys;
+use crate::cli::args::{deck_keys, room_config};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, KeysConfig, parse_switch};
 use crate::fairness::SealingKeys;
@@ -73,9 +73,7 @@ impl DeckCheckArgs {
             return Ok(None);
         }
 
-        let mut config = config.clone();
-        config.key_file.retain(|path| !path.as_os_str().is_empty());
-        let found = deck_keys::available_keys(url, &config);
+        let found = deck_keys::available_keys(url, &room_config::deck_key_files(url, config));
 
         if needs_keys || self.is_demanded() {
             let option = match (self.check_decks, self.require_all_decks) {

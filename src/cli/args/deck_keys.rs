@@ -61,8 +61,14 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
 
 /// Loads the keys from a file, and fails if the file does not exist.
 fn load_key_file(path: &Path) -> anyhow::Result<SealingKeys> {
-    let advice = "check the path. A key from `razz-dealer keys new` cannot decrypt existing decks";
-    keyfile::load(path)?.with_context(|| format!("key file {} does not exist: {advice}", path.display()))
+    keyfile::load(path)?.with_context(|| {
+        format!(
+            "key file {} does not exist: check the path, or restore the file from a backup. Only for a new room, or if \
+             the key is lost for good, run `razz-dealer keys new {}`. A new key cannot decrypt existing decks",
+            path.display(),
+            shell_quote_if_needed(path)
+        )
+    })
 }
 
 /// Loads the key file next to an SQLite database. A missing file is created only if there are no decks. Otherwise

@@ -11,6 +11,7 @@ pub(super) mod file_kinds;
 pub(super) mod listen;
 pub(super) mod live_room;
 pub(super) mod log_keys;
+pub(super) mod room_config;
 pub(super) mod staff;
 pub(super) mod times;
 pub(super) mod verifier_keys;

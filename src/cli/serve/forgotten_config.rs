@@ -1,14 +1,14 @@
 //! Refuses to serve a room that has a configuration file without the settings of that file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 
-use super::init::CONFIG;
 use super::process::has_authentication;
-use crate::config::{DEFAULT_DATABASE, DatabaseUrl, ServeConfig, load_file, read_file};
-use crate::os::{path_id, shell_quote};
+use crate::cli::args::room_config::{CONFIG, names_database, read_options};
+use crate::config::{DEFAULT_DATABASE, DatabaseUrl, ServeConfig};
+use crate::os::shell_quote;
 
 /// Checks that no nearby configuration file has a database, access control or a deck key that this dealer would miss.
 ///
@@ -21,8 +21,8 @@ pub(super) fn check_config_not_forgotten(
 ) -> anyhow::Result<()> {
     for file in nearby_config_files(config, database) {
         let options = read_options(&file);
-        let saved_database = options.get("database").filter(|saved| **saved != config.database);
-        let names_other_database = saved_database.is_some_and(|saved| !is_same_database(saved, database));
+        let has_other_url = options.get("database").is_some_and(|saved| !saved.contains(&config.database));
+        let names_other_database = has_other_url && !names_database(&options, database);
         let has_access_control = options.contains_key("token-keys") || options.contains_key("client-ca");
 
         let mut effects = Vec::new();
@@ -56,28 +56,9 @@ fn nearby_config_files(config: &ServeConfig, database: &DatabaseUrl) -> BTreeSet
         files.push(path.clone());
         files.extend(dunce::canonicalize(path));
     }
-    if read_options(Path::new(CONFIG)).get("database").is_some_and(|saved| is_same_database(saved, database)) {
+    if names_database(&read_options(Path::new(CONFIG)), database) {
         files.push(CONFIG.into());
     }
 
     files.iter().filter_map(|file| dunce::canonicalize(file.with_file_name(CONFIG)).ok()).collect()
-}
-
-fn is_same_database(saved: &str, database: &DatabaseUrl) -> bool {
-    match (DatabaseUrl::parse(saved), database) {
-        (Ok(DatabaseUrl::Sqlite(saved)), DatabaseUrl::Sqlite(path)) => {
-            path_id(&saved).is_some_and(|id| path_id(path) == Some(id))
-        }
-        // This form has neither the password nor the parameters.
-        (saved, _) => saved.is_ok_and(|saved| saved.to_string() == database.to_string()),
-    }
-}
-
-/// Returns the first value of each option that a configuration file sets. An unreadable file sets none.
-fn read_options(file: &Path) -> BTreeMap<String, String> {
-    let (options, _) = read_file(&load_file(file).unwrap_or_default()).unwrap_or_default();
-    options
-        .into_iter()
-        .filter_map(|option| Some((option.name, option.values.into_iter().find(|value| !value.is_empty())?)))
-        .collect()
 }

@@ -21,7 +21,6 @@ use crate::identity::{Caller, Role, SigningKey, TokenRules};
 use crate::world::World;
 use crate::{input, keyfile, os};
 
-pub(in crate::cli::serve) const CONFIG: &str = "razz.toml";
 pub(super) const DATABASE: &str = "razz.db";
 pub(super) const DECK_KEY: &str = "deck.key";
 pub(super) const LOG_KEY: &str = "tlog.key";

@@ -13,10 +13,10 @@ use std::path::{PathBuf, is_separator};
 use anyhow::{Context, ensure};
 
 use self::database::{Database, DatabaseState};
-pub(super) use self::folder::CONFIG;
 use self::folder::{DECK_KEY, Folder, LOG_KEY, TOKEN, TOKEN_KEY, TOKEN_KEYS, VERIFIER_KEY};
 use self::options::Options;
 use super::checks;
+use crate::cli::args::room_config::CONFIG;
 use crate::cli::exit::CLEAN;
 use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;

@@ -10,7 +10,8 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use toml_edit::Value;
 
-use super::folder::{CONFIG, DATABASE, DECK_KEY, Folder, LOG_KEY, TOKEN_KEYS, VERIFIER_KEY};
+use super::folder::{DATABASE, DECK_KEY, Folder, LOG_KEY, TOKEN_KEYS, VERIFIER_KEY};
+use crate::cli::args::room_config::CONFIG;
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, ServeConfig, load_file, read_file};
 use crate::os;

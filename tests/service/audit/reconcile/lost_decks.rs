@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
 
 use razz_dealer::fairness::{DeckSecret, Seed, seal};
 use razz_dealer::ledger::HandId;
@@ -218,6 +219,27 @@ async fn reconcile_and_backup_use_the_key_beside_the_database() {
         assert_exit(&reconciled, codes[0], &[words]);
         assert_exit(&copied, codes[1], &[words]);
         assert!(copy.exists(), "case {number}");
+    }
+}
+
+#[tokio::test]
+async fn reconcile_and_backup_use_the_keys_of_the_rooms_configuration_file() {
+    let mut audited = AuditedDb::new().await;
+    let (url, key_file) = (audited.owner.url(), audited.key_file(&[1]));
+    let config = Path::new(url.trim_start_matches("sqlite:")).with_file_name("razz.toml");
+    // Each case has the key of the first deck, the file's database, the exit code, and a part of both outputs.
+    let cases = [(1, &*url, 0, "\nchecked: "), (9, &url, 1, LENIENT), (9, "sqlite:other.db", 0, "not checked: ")];
+
+    for (number, (key, database, code, words)) in cases.into_iter().enumerate() {
+        audited.encrypt_decks([key, 1, 1]).await;
+        fs::write(&config, format!("database = '{database}'\nkey-file = ['{key_file}']\n")).expect("written");
+        let copy = audited.folder.path().join(format!("{number}.db"));
+
+        let reconciled = run(&["reconcile", "--database", &url]);
+        let copied = run(&["backup", "--database", &url, "--out", copy.to_str().expect("a path")]);
+
+        assert_exit(&reconciled, code, &[words]);
+        assert_exit(&copied, code, &[words]);
     }
 }
 
