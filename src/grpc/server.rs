@@ -198,10 +198,11 @@ pub(crate) async fn serve_calls(
     let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
     let web = !origins.is_empty();
     let json = incoming.accepts_json;
+    let is_local_only = callers.is_local_only;
     let can_fail_over = dealer.store().parts().link().is_some();
 
     let service = ServiceBuilder::new()
-        .layer_fn(|inner| Probes { inner, health: reporter.clone() })
+        .layer_fn(|inner| Probes { inner, health: reporter.clone(), is_local_only })
         // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
         // translates gRPC-Web may forward the `Origin` header.
         .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(&origins)))))

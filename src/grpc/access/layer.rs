@@ -77,6 +77,11 @@ impl<S> AccessService<S> {
     /// Checks a request and adds its caller to the extensions, unless the method is open to anybody. If a credential
     /// was checked, returns the `CredentialExpiry` that can end the call early.
     fn admit_request(&self, request: &mut Request<Body>) -> Result<Option<CredentialExpiry>, AccessError> {
+        // Health checks fail too, so that a rolling upgrade halts at a dealer that would reject a proxy's calls.
+        if self.callers.is_local_only && !is_local_request(request.uri(), request.headers()) {
+            return Err(AccessError::NotLocal);
+        }
+
         let method @ Method { kind, allowed, .. } = (self.callers.lookup_method)(request.uri().path());
         let peer = request.extensions().get::<Peer>();
         if allowed == AllowedCallers::Anybody {
@@ -84,10 +89,6 @@ impl<S> AccessService<S> {
                 ticket.record_health_check();
             }
             return Ok(None);
-        }
-
-        if self.callers.is_local_only && !is_local_request(request.uri(), request.headers()) {
-            return Err(AccessError::NotLocal);
         }
 
         let identity =

@@ -17,12 +17,15 @@ use tonic_health::server::{HealthReporter, HealthService};
 
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::peer::Peer;
+use crate::loopback::is_local_request;
 use crate::pb;
 
 #[derive(Clone)]
 pub(in crate::grpc) struct Probes<S> {
     pub inner: S,
     pub health: HealthReporter,
+    /// Whether the dealer rejects calls through a proxy. It is then not ready for a probe through one either.
+    pub is_local_only: bool,
 }
 
 /// Returns the name of the service whose health the request asks for, or `None` if it is not a probe.
@@ -38,12 +41,15 @@ fn find_probed_service(request: &Request<Body>) -> Option<&'static str> {
     }
 }
 
-async fn answer_probe(health: HealthReporter, service: &str, has_body: bool) -> Response<Body> {
+async fn is_serving(health: HealthReporter, service: &str) -> bool {
     let check = tonic::Request::new(HealthCheckRequest { service: service.to_owned() });
-    let (status, text) = match HealthService::from_health_reporter(health).check(check).await {
-        Ok(checked) if checked.get_ref().status() == ServingStatus::Serving => (StatusCode::OK, "SERVING\n"),
-        _ => (StatusCode::SERVICE_UNAVAILABLE, "NOT_SERVING\n"),
-    };
+    let checked = HealthService::from_health_reporter(health).check(check).await;
+    checked.is_ok_and(|checked| checked.get_ref().status() == ServingStatus::Serving)
+}
+
+fn build_response(is_serving: bool, has_body: bool) -> Response<Body> {
+    let (status, text) =
+        if is_serving { (StatusCode::OK, "SERVING\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "NOT_SERVING\n") };
 
     let mut response = Response::new(if has_body { Body::new(text.to_owned()) } else { Body::empty() });
     *response.status_mut() = status;
@@ -70,6 +76,11 @@ where
         if let Some(Peer { ticket: Some(ticket), .. }) = request.extensions().get() {
             ticket.record_health_check();
         }
-        Either::Right(answer_probe(self.health.clone(), service, request.method() != Method::HEAD).map(Ok).boxed())
+
+        let is_readiness = !service.is_empty();
+        let is_rejected = is_readiness && self.is_local_only && !is_local_request(request.uri(), request.headers());
+        let (health, has_body) = (self.health.clone(), request.method() != Method::HEAD);
+        let answer = async move { Ok(build_response(!is_rejected && is_serving(health, service).await, has_body)) };
+        Either::Right(answer.boxed())
     }
 }

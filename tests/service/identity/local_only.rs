@@ -83,17 +83,21 @@ async fn each_name_of_loopback_is_served() {
 }
 
 #[tokio::test]
-async fn probes_are_answered_under_any_name() {
-    let (_folder, serve) = start_server(&[]);
-    let mut health = HealthClient::new(connect_as(serve.addr(), "poker.example").await);
-    let mut socket = TcpStream::connect(serve.addr()).await.expect("a connection");
+async fn dealer_is_not_ready_for_a_proxy_whose_calls_it_rejects() {
+    let (_folder, local) = start_server(&[]);
+    let (_other_folder, trusting) = start_server(&["--trust-callers"]);
 
-    health.check(HealthCheckRequest::default()).await.expect("a health check");
-    socket.write_all(b"GET /readyz HTTP/1.0\r\nHost: poker.example\r\nVia: 1.1 proxy\r\n\r\n").await.expect("sent");
+    for (serve, path, status) in [(&local, "/healthz", 200), (&local, "/readyz", 503), (&trusting, "/readyz", 200)] {
+        let mut socket = TcpStream::connect(serve.addr()).await.expect("a connection");
+        let request = format!("GET {path} HTTP/1.0\r\nHost: poker.example\r\nVia: 1.1 proxy\r\n\r\n");
+        socket.write_all(request.as_bytes()).await.expect("sent");
 
-    let mut response = String::new();
-    socket.read_to_string(&mut response).with_timeout("a response").await.expect("a response");
-    assert!(response.starts_with("HTTP/1.0 200"), "{response}");
+        let mut response = String::new();
+        socket.read_to_string(&mut response).with_timeout("a response").await.expect("a response");
+        assert!(response.starts_with(&format!("HTTP/1.0 {status}")), "{path}: {response}");
+    }
+    let mut health = HealthClient::new(connect_as(local.addr(), "poker.example").await);
+    assert_error(&health.check(HealthCheckRequest::default()).await.expect_err("a public name"), WRONG_HOST);
 }
 
 #[tokio::test]
