@@ -44,6 +44,7 @@ fn build_request(method: &MethodDescriptor, hand: &pb::Hand, as_player: &str, fo
             ("request_id", "ListTransfers") => continue,
             ("request_id", "Deal") => text("deal"),
             ("request_id" | "reason" | "opened_by", _) => text(&fresh_id()),
+            ("after_hand", "CloseTable") => Value::Bool(hand.turn.is_none()),
             ("hand_number", _) => Value::I32(1),
             ("amount" | "buy_in", _) => Value::I64(10),
             ("format", _) => Value::EnumNumber(format),

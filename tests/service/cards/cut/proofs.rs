@@ -50,6 +50,7 @@ async fn proofs_verify_after_the_deck_is_cut() {
     server.client.dealer.void_hand(void(&voided.hand_id, "a test")).await.expect("voided");
     let address = server.address().to_string();
     let url = db.url();
+    let root = hex(&hand.deck_root);
     // Each case has the options of `proof`, the number of files for the settled hand, and the exit code for the voided
     // one.
     let sources: [(&[&str], usize, i32); 3] = [
@@ -67,7 +68,7 @@ async fn proofs_verify_after_the_deck_is_cut() {
         let written = write(&hand.hand_id, 0);
         let files: Vec<&str> = written.lines().skip(1).collect();
         assert_eq!(files.len(), count, "{written}");
-        run_expecting(&[&["verify"][..], &files[..]].concat(), 0);
+        run_expecting(&[&["verify", "--root", &root][..], &files[..]].concat(), 0);
 
         let without = write(&voided.hand_id, code_without_cards);
         assert_contains(&without, if code_without_cards == 0 { "deck.json" } else { "the hand has no cards" });
