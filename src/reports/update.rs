@@ -138,9 +138,14 @@ impl Reports {
     pub async fn take_snapshot(&self, wanted: Option<u64>) -> Result<Snapshot<'_>, StoreError> {
         let wanted = match wanted {
             Some(size) => size,
-            None => self.log.log_store()?.read_log_state().await.map(|log| log.leaves + u64::from(log.has_queued))?,
+            None => self.read_log_size().await?,
         };
         Snapshot::load(self.store()?, wanted).await
+    }
+
+    /// Reads the number of entries in the log. Those that are still queued count as one.
+    pub async fn read_log_size(&self) -> Result<u64, StoreError> {
+        self.log.log_store()?.read_log_state().await.map(|log| log.leaves + u64::from(log.has_queued))
     }
 
     async fn update_reports(&self) -> Result<UpdateOutcome, LogError> {

@@ -1,8 +1,10 @@
 //! Serves reports. This module brings a report up to date, acquires permits for its reads, and splits it into pages.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use tokio::task::spawn_blocking;
+use tokio::time::sleep;
 
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
@@ -13,7 +15,12 @@ use crate::reports::suspicion::{Detector, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, RakeReport, Session, Snapshot};
 use crate::store::reports::damaged_row_error;
 use crate::telemetry::Wait;
+use crate::world::Stopwatch;
 use crate::world::panics::run_catching_panics;
+
+/// How long a report on a standby waits for the primary's dealers, which update the reports every two seconds.
+const STANDBY_TIMEOUT: Duration = Duration::from_secs(10);
+const STANDBY_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The parameters common to all reports.
 #[derive(Clone)]
@@ -145,11 +152,37 @@ impl Dealer {
         let wanted = {
             // The update runs in a task of its own, whose reads belong to no call.
             let _wait = Wait::Read.begin();
-            self.reports.catch_up().await
+            match self.reports.catch_up().await {
+                None => self.wait_for_reports_of_primary().await?,
+                size => size,
+            }
         };
 
         let _permit = self.state.permits.acquire_report().await?;
         Ok(self.reports.take_snapshot(wanted).await?)
+    }
+
+    /// On a standby, waits until the reports cover its present log, and returns that size. Only the primary's dealers
+    /// can update them, so in a busy room they would otherwise always have pending entries.
+    async fn wait_for_reports_of_primary(&self) -> Result<Option<u64>, DealerError> {
+        let store = self.reports.store()?;
+        let wanted = {
+            let _permit = self.state.permits.acquire_report().await?;
+            if store.last_replayed_commit().await?.is_none() {
+                return Ok(None);
+            }
+            self.reports.read_log_size().await?
+        };
+
+        let waiting = Stopwatch::start();
+        loop {
+            let permit = self.state.permits.acquire_report().await?;
+            if store.report_cursor().await?.head.size >= wanted || waiting.elapsed() > STANDBY_TIMEOUT {
+                return Ok(Some(wanted));
+            }
+            drop(permit);
+            sleep(STANDBY_POLL_INTERVAL).await;
+        }
     }
 
     /// Takes a snapshot that covers the same entries as the query's first page.

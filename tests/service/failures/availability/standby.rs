@@ -123,18 +123,21 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     let direct = [&PATIENT[..], &["--database", &standby, "--key-file", &key]].concat();
     let served = vec!["--connect", &address];
     // Each case has a command, the options that select its source, and a part of its output.
-    let commands: [(&[&str], _, &str); 6] = [
+    let commands: [(&[&str], _, &str); 5] = [
         (&["reconcile"], &direct, "0 findings"),
         (&["export", "--format", "csv", "--out", "-"], &direct, &hand),
         (&["export", "--format", "csv", "--out", "-"], &served, &hand),
         (&["evidence", &hand, "--out", "-"], &direct, "test.example/razz/1"),
         (&["evidence", &hand, "--out", "-"], &served, "test.example/razz/1"),
-        (&["report", "sessions", &table.player(1), "--csv"], &served, &table.id),
     ];
     for (command, source, expected) in commands {
         let ended = run(&[command, source.as_slice()].concat());
         assert!(ended.code == Some(0) && ended.out.contains(expected), "{command:?}: {}{}", ended.out, ended.err);
     }
+    // No dealer on the primary counts the newest leaves, so a report is incomplete.
+    let report = run(&["report", "sessions", &table.player(1), "--csv", "--connect", &address]);
+    let is_pending = report.code == Some(3) && report.err.contains("not counted yet");
+    assert!(is_pending && report.out.contains(&table.id), "{}{}", report.out, report.err);
     assert!(!reader.log().contains("damaged"), "{}", reader.log());
 
     // A store that is opened on the standby cannot confirm commits.
@@ -143,6 +146,25 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     let (epoch, _) = store.wallet(&player("ann")).await.expect("a wallet");
     let error = store.confirm(epoch).await;
     assert!(matches!(&error, Err(StoreError::Unusable(why)) if why.contains("standby")), "{error:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn report_from_a_standby_waits_for_the_dealers_of_the_primary() {
+    let pair = ReplicatedPair::start().await;
+    let [primary, standby] = [&pair.first, &pair.second].map(|server| pair.url_on(server, "dealer"));
+    let [writer, reader] = [&primary, &standby].map(|url| pair.fleet.serve_with(url, &PATIENT));
+
+    // After the first round, each deposit comes just after an update of the reports.
+    for count in 1..=2 {
+        writer.client().await.wallets.deposit(deposit(1, 100)).await.expect("a deposit");
+        wait_until(&standby, &format!("count(*) = {count} FROM wallet_records")).await;
+
+        let report = reader.client().await.reports.get_rake_report(pb::GetRakeReportRequest::default()).await;
+
+        let coverage = report.expect("a report").into_inner().coverage.expect("its coverage");
+        assert_eq!((coverage.entry_count, coverage.pending_count), (count, 0));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
