@@ -86,10 +86,10 @@ def follow_conventions(room: Room) -> None:
 def cut_power_during_play(room: Room) -> None:
     guest = room.guest
     hands = f"--tables 2 --hands {EXPORTED_HANDS // 2}"
-    guest.run(f"razz-dealer load {CLIENT} {hands}")
+    guest.run(f"razz-dealer load {CLIENT} --allow-live-room {hands}")
     deposit = call("WalletService/Deposit", playerId="saver", amount=1, requestId="NUMBER").replace("NUMBER", "'$n'")
     guest.run(f"for ((n = 1; ; n++)); do {deposit} >/dev/null && echo paid >/dev/ttyS2; done 2>/dev/null &")
-    guest.run(f"razz-dealer load {CLIENT} --tables 2 --hands 1000000 >/dev/null 2>&1 &")
+    guest.run(f"razz-dealer load {CLIENT} --allow-live-room --tables 2 --hands 1000000 >/dev/null 2>&1 &")
     while (guest.folder / "serial").read_text().count("paid") < 20:
         time.sleep(0.2)
 
