@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 import psycopg
 
 from harness.keys import CARD_SECRET, DECK_KEY, LOG_SECRET, key_line, log_key_line
+from harness.releases import RELEASES
 
 STORES = ("sqlite", "postgres")
 
@@ -93,7 +94,9 @@ class Sandbox(ExitStack):
     def migrate(self):
         # SQLite is migrated whenever it is opened.
         if self.store == "postgres":
-            self.succeed("migrate --database {database}")
+            # Only the last release can have a rolling upgrade, which is finished later.
+            is_older = self.release.name in [release.name for release in RELEASES[:-1]]
+            self.succeed("migrate --database {database}" + (" --finish" if is_older else ""))
 
     def add_log_key(self):
         # SQLite finds the file by its name.
