@@ -1,5 +1,7 @@
 //! `razz-dealer recover`: lists open hands, settles those that are due, and prepares a restored database.
 
+mod shared;
+
 use anyhow::{Context, anyhow};
 use jiff::Timestamp;
 
