@@ -65,7 +65,7 @@ const UNNAMED_CASE_PREFIX: &str = "unnamed-";
 const UNNAMED_CASE_BYTES: usize = 8;
 
 /// Returns the ID of the case that a suspension without a case ID opens. It depends only on the request's ID, so a
-/// repetition after a restore opens the same case. `deploy/after-restore` computes it too.
+/// repetition after a restore opens the same case.
 pub fn unnamed_case_id(request_id: &str) -> String {
     format!("{UNNAMED_CASE_PREFIX}{}", hex::encode(&Sha256::digest(request_id)[..UNNAMED_CASE_BYTES]))
 }

@@ -62,7 +62,12 @@ class Dealer:
         elif source:
             with closing(sqlite3.connect(self.folder / source)) as db:
                 db.execute("VACUUM INTO ?", (str(self.folder / name),))
+            shutil.copy(self.folder / f"{source}.tlog-key", self.folder / f"{name}.tlog-key")
         return name
+
+    def database_options(self) -> list[str]:
+        url = urlsplit(self.postgres)._replace(path=self.database).geturl()
+        return [f"--database={url}", "--key-file=deck.key"]
 
     def kill(self) -> None:
         self.process.kill()
@@ -70,8 +75,7 @@ class Dealer:
 
     def restart(self, *options: str) -> None:
         self.running.close()
-        url = urlsplit(self.postgres)._replace(path=self.database).geturl()
-        command = [PROGRAM, "serve", "--listen=127.0.0.1:0", f"--database={url}", "--key-file=deck.key", *options]
+        command = [PROGRAM, "serve", "--listen=127.0.0.1:0", *self.database_options(), *options]
         if self.token:
             command.append("--token-keys=tokens.json")
         log = self.folder / "log"
@@ -95,8 +99,13 @@ class Dealer:
         return copy
 
     def restore(self, database: str) -> None:
+        """Follows docs/operate/restore.md, which repeats no payment of a seamless wallet."""
+        self.kill()
         self.database = database
+        for step in ("--hold", f"--resume={os.devnull}"):
+            self.run(PROGRAM, "recover", *self.database_options(), step)
         self.restart()
+        self.client.resume_play()
 
 
 def without_seq(path: str, request: bytes) -> bytes:

@@ -13,16 +13,15 @@ import unittest
 from contextlib import closing, redirect_stderr, redirect_stdout, suppress
 from signal import alarm
 from unittest.mock import patch
-from uuid import uuid4
+from uuid import UUID, uuid4
 
 import director
 import razz.dealer.v1 as razz
 from grpc import StatusCode
 from razz.dealer.v1.client.directing import Dealer, bots
 from test_director_steps import CHIPS, FEE, Crash, crash
-from tournament_room import CASH, EXAMPLES, Room, results
+from tournament_room import CASH, Room, results
 
-AFTER_RESTORE = EXAMPLES.parents[1] / "deploy/after-restore"
 PLAYERS = {f"p{number}": "" for number in range(4)}
 # Hand-for-hand begins at once with three prizes, and after the first elimination with two.
 BUBBLE_FIRST, BUBBLE_LATER = "50,30,20", "70,30"
@@ -33,9 +32,8 @@ EVERYTHING, NO_PRIZES, NOTHING = "", "(?!.*cup-prize)", "$"
 class RestoredRoom(Room):
     def setUp(self):
         super().setUp()
-        self.options = ["--http-json", "--key-file=deck.key"]
+        self.options = ["--key-file=deck.key"]
         self.run_to_end(self.program, "keys", "new", "deck.key")
-        (self.folder / "token").write_text("unused")
         self.plan, self.prizes, self.backups = self.folder / "plan", BUBBLE_FIRST, {}
         self.open()
         self.back_up("no wallets")
@@ -87,24 +85,25 @@ class RestoredRoom(Room):
         self.database = f"{uuid4()}.db"
         shutil.copy(next(path for name, path in self.backups.items() if name.startswith(step)),
                     self.folder / self.database)
-        database, log_key = f"--database={self.database}", f"{self.database}.tlog-key"
-        self.run_to_end(self.program, "recover", database, "--key-file=deck.key", "--stop-play",
-                        "--void-dealt-before=now")
-        self.run_to_end(self.program, "tlog", "new-key", log_key, f"--name=poker.example/{uuid4()}")
-        self.run_to_end(self.program, "tlog", "start", database, f"--tlog-key-file={log_key}")
-        self.service, _ = self.serve(self.address)
+        shutil.copy(self.folder / "razz.db.tlog-key", self.folder / f"{self.database}.tlog-key")
 
-        if repeated != NOTHING:
-            self.repeat(repeated)
+        self.recover("--hold")
+        self.keep(repeated, self.recover("--old=razz.db", "--no-departures").splitlines())
+        self.recover("--resume=lost")
+
+        self.service, _ = self.serve(self.address)
         if resume:
             self.dealer.resume_play()
 
-    def repeat(self, pattern):
-        lost = self.run_to_end(sys.executable, AFTER_RESTORE, "list", "razz.db", self.database).splitlines()
-        table_ids = [None, *(table.table_id for table in self.tables())]
+    def recover(self, *options):
+        return self.run_to_end(self.program, "recover", f"--database={self.database}", *self.options, *options)
+
+    def keep(self, pattern, lost):
+        """Writes the lines that match, without those for tables that the backup lacks."""
+        with closing(sqlite3.connect(self.folder / self.database)) as db:
+            table_ids = [None, *(str(UUID(bytes=table_id)) for (table_id,) in db.execute("SELECT id FROM tables"))]
         kept = [line for line in lost if re.match(pattern, line) and json.loads(line).get("tableId") in table_ids]
         (self.folder / "lost").write_text("\n".join(kept))
-        self.run_to_end(sys.executable, AFTER_RESTORE, "send", "lost", "--connect", self.address, "--token-file=token")
 
     def released_plan(self):
         """Returns the plan without the fields that released directors lack."""

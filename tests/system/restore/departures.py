@@ -1,13 +1,11 @@
-"""A room whose players leave in every possible way after the backup, and `after-restore list --departures`."""
+"""A room whose players leave in every possible way after the backup, and `recover --old --departures`."""
 
-import json
-import re
 from datetime import UTC, datetime
 from uuid import uuid4
 
-from incident import ODD_ID, back_up, balance, newest_hand, read_table, start_room
+from incident import ODD_ID, back_up, balance, newest_hand, read_table, start_room, suggested_lines
 from support import Object
-from terminal import Client, Terminal, wait_for
+from terminal import LIST, STOP, Client, Terminal, block, wait_for
 
 STACK, ANTE, SMALLER_STACK = 1000, 2, 200
 STAKES = {"smallBet": 20, "ante": ANTE}
@@ -113,43 +111,37 @@ class Room:
         self.pay("Withdraw", self.winner, 2 * STACK, currency="play", requestId=LONGEST_ID)
 
     def restore(self) -> None:
-        """As after a failover, the new database gets records of its own before play is stopped."""
-        self.terminal.follow(1, 5)
-        self.terminal.run("systemctl start razz-dealer")
-        self.dealer = self.terminal.usual_dealer(self.dealer.token)
+        """As after a failover that no dealer detects, the new database gets records of its own before it is held."""
+        terminal = self.terminal
+        terminal.run(STOP)
+        (terminal.folder / "tlog.key.witness").unlink()
+        terminal.load_and_hold(instead_of_hold="--moved")
+        self.dealer = terminal.start_dealer(self.dealer.token)
         self.leave_and_return("sits-down-after-failover", STACK)
 
-        self.terminal.follow(1)
-        self.terminal.follow(6, 8)
-        self.dealer = self.terminal.first_dealer(self.terminal.restore_file("dealer.log"))
+        terminal.run(STOP)
+        terminal.run(block("razz.toml --hold"))
 
     def list_lost(self) -> list[Object]:
-        output = self.terminal.run(self.terminal.steps[11].strip() + " --departures play")
-        return [json.loads(line) for line in output.splitlines()]
-
-    def send(self, lines: list[Object], exit_code: int) -> dict[int, Object]:
-        """Returns the lines that the tool suggests, by the number of the rejected line."""
-        self.terminal.restore_file("lost.jsonl").write_text("\n".join(map(json.dumps, lines)))
-        self.terminal.run(self.terminal.steps[10], exit_code)
-        suggested = re.findall(r"(?m)^line (\d+): .*\n(\{.*)", self.terminal.read("err"))
-        return {int(number): json.loads(line) for number, line in suggested}
+        return self.terminal.list_lost("--departures '' --departures play")
 
 
 def seamless_and_unknown_currencies_are_rejected(room: Room) -> None:
     for currency, cause in (("horse", "seamless wallet"), ("ported", "seamless wallet"), ("default", "has: '', ")):
-        output = room.terminal.run(f"{room.terminal.steps[11].strip()} --departures {currency}", exit_code=2)
+        room.terminal.run(LIST.replace("''", currency), exit_code=2)
 
-        assert not output and cause in room.terminal.read("err"), room.terminal.read("err")
+        assert cause in room.terminal.read("err"), room.terminal.read("err")
+        assert not (room.terminal.folder / "lost.jsonl").exists(), "step 4 would take it for an empty list"
 
 
 def each_departure_is_listed_once_before_the_payments(room: Room) -> None:
     expected = sorted((room.ids[table], player) for table, (_, leaving, _) in TABLES.items() for player in leaving)
-    without_option = room.terminal.run('python3 "$TOOL" list "$OLD" "$NEW"').splitlines()
+    without_option = room.terminal.list_lost("--no-departures")
 
     lines = room.list_lost()
 
     assert sorted((line.get("tableId", ""), line["playerId"]) for line in lines[: len(expected)]) == expected, lines
-    assert lines[len(expected) :] == [json.loads(line) for line in without_option]
+    assert lines[len(expected) :] == without_option
     for note in ("'returns' left", f"{room.ids['closed since']} was closed", "'horse', 'points', 'ported'", "'play'"):
         assert note in room.terminal.read("err"), room.terminal.read("err")
     assert room.list_lost() == lines
@@ -158,21 +150,21 @@ def each_departure_is_listed_once_before_the_payments(room: Room) -> None:
 def no_deposit_is_suggested_for_a_seamless_wallet(room: Room) -> None:
     lines = [line for line in room.list_lost() if line.get("currency") == "horse"]
 
-    suggested = room.send(lines, exit_code=1)
+    output = room.terminal.repeat(lines, exit_code=1)
 
-    assert not suggested and "seamless wallet" in room.terminal.read("err")
+    assert not suggested_lines(output) and "seamless wallet" in output, output
 
 
 def missing_chips_and_unsettled_hands_are_left_to_the_operator(room: Room, lines: list[Object]) -> dict[int, Object]:
     # A seat that is freed after it was listed must not hold up the player's payments.
-    room.at("quiet", "LeaveSeat", "returns")
+    lines.insert(0, {"call": "LeaveSeat", "tableId": room.ids["quiet"], "playerId": "returns", "requestId": "early"})
 
-    suggested = room.send(lines, exit_code=1)
+    suggested = suggested_lines(room.terminal.repeat(lines, exit_code=1))
 
     settle, deposit = suggested.values()
-    assert settle["call"] == "Settle" and "unsettled" in room.seated("unsettled")
+    assert settle["call"] == "Settle" and room.terminal.balance("unsettled") == 0
     assert (deposit["playerId"], deposit["currency"], deposit["amount"]) == (room.winner, "play", STACK)
-    assert balance(room.dealer, room.winner, "play") == STACK
+    assert room.terminal.balance(f"{room.winner} play") == STACK
     return suggested
 
 
@@ -181,8 +173,10 @@ def corrected_list_is_applied_once(room: Room, lines: list[Object], suggested: d
         lines.insert(number - 1, suggested[number])
 
     for _ in range(2):
-        room.send(lines, exit_code=0)
+        room.terminal.run(block("razz.toml --hold"))
+        room.terminal.repeat(lines)
 
+    room.dealer = room.terminal.start_dealer(room.dealer.token)
     for table, (_, _, staying) in TABLES.items():
         assert room.seated(table) == set(staying), table
     expected = {ODD_ID: 0, "unsettled": 0, "returns": SMALLER_STACK, "moves": STACK}
@@ -207,6 +201,6 @@ def check(terminal: Terminal) -> None:
     suggested = missing_chips_and_unsettled_hands_are_left_to_the_operator(room, lines)
     corrected_list_is_applied_once(room, lines, suggested)
 
-    terminal.follow(12)
-    terminal.run('razz-dealer reconcile --database "$NEW"')
+    terminal.run(STOP)
+    terminal.run("razz-dealer reconcile")
     print(f"ok: on {'Postgres' if terminal.server else 'SQLite'}, the cash players who had left are unseated again")

@@ -1,12 +1,13 @@
 """A room that loses exclusions, a revocation, a pause, payments and part of a tournament, and is then restored."""
 
 import json
+import re
 import time
 from datetime import UTC, datetime
 from uuid import uuid4
 
 from support import Object
-from terminal import ROOT, Client, Terminal, block, wait_for
+from terminal import RESUME_PLAY, ROOT, STOP, Client, Terminal, block, held_address_in, wait_for
 
 BACKUP_PAGE = (ROOT / "docs/operate/backup.md").read_text()
 # These must arrive unchanged through SQL, CSV, JSON and the shell.
@@ -43,6 +44,11 @@ def newest_hand(dealer: Client, table_id: str) -> Object:
 
 def hands_at(dealer: Client, table_id: str) -> int:
     return int(newest_hand(dealer, table_id).get("handNumber", 0))
+
+
+def suggested_lines(output: str) -> dict[int, Object]:
+    """The lines that step 4 suggests, by the number of the rejected line."""
+    return {int(number): json.loads(line) for number, line in re.findall(r"(?m)^line (\d+): .*\n(\{.*)", output)}
 
 
 def start_room(terminal: Terminal) -> Client:
@@ -144,29 +150,27 @@ class Incident:
     def restore(self) -> None:
         terminal = self.terminal
         time.sleep(max(0, OUTAGE_SECONDS - (datetime.now(UTC) - self.backup_time).total_seconds()))
-        terminal.follow(1, 5)
+        terminal.load_and_hold()
         hands = terminal.count("hands")
-        assert "play is stopped" in terminal.follow(6)
-        stopped_by = datetime.now(UTC)
-        terminal.follow(7, 8)
-        first = terminal.first_dealer(terminal.restore_file("dealer.log"))
-        for token in (self.stolen, self.dealer.token):
-            assert Client(first.address, token).rejection("WalletService/Withdraw", **PAYOUT) == "NOT_AUTHENTICATED"
-        assert hands_at(first, self.cup[0]) < self.cup_hands
+        self.check_that_no_dealer_serves()
 
-        levels = self.stopped_levels(first, stopped_by)
+        lines, stopped_by = self.repeat_the_list()
+        self.dealer = terminal.start_dealer(self.dealer.token)
+        assert hands_at(self.dealer, self.cup[0]) < self.cup_hands
+        levels = self.stopped_levels(self.dealer, stopped_by)
         assert levels[0]["number"] > OUTAGE_SECONDS
         played = HOUR - float(levels[2]["timeLeft"].removesuffix("s"))
         assert played <= (self.backup_time - self.start_time).total_seconds(), "the outage was counted as play"
-        # The revocation takes a while, so levels of one second would pass here.
-        self.repeat_the_list()
-        assert self.stopped_levels(first, stopped_by) == levels
-        for _ in range(2):
-            assert terminal.run(block("set-level")).count("level 1, minutes left: 10") == len(self.cup)
-        levels = self.stopped_levels(first, stopped_by)
 
-        terminal.follow(12, 14)
-        self.dealer = terminal.usual_dealer(self.dealer.token)
+        # The operator has seen the levels, and repeats the whole list with one more line, and then once again.
+        terminal.run(STOP)
+        for _ in range(2):
+            terminal.run(block("razz.toml --hold"))
+            output = terminal.repeat([*lines, json.loads(block("SetLevel"))])
+            assert output.count("level 1, minutes left: 10") == len(self.cup), output
+        self.dealer = terminal.start_dealer(self.dealer.token)
+        levels = self.stopped_levels(self.dealer, stopped_by)
+
         self.check_repeated_requests()
         dealt = {table_id: hands_at(self.dealer, table_id) for table_id in (self.cash, self.cup[0])}
         for (table_id, count), reason in zip(dealt.items(), ("PLAY_STOPPED", "TOURNAMENT_PAUSED"), strict=True):
@@ -174,8 +178,21 @@ class Incident:
         assert self.stopped_levels(self.dealer, stopped_by) == levels
         assert terminal.count("hands") == hands
 
-        terminal.follow(15)
+        terminal.run(RESUME_PLAY)
         self.check_play_continues(dealt)
+
+    def check_that_no_dealer_serves(self) -> None:
+        """On Postgres, a held dealer waits for the end of the hold."""
+        terminal = self.terminal
+        if terminal.server:
+            terminal.run("systemctl start razz-dealer")
+            for token in (self.stolen, self.dealer.token):
+                held = Client(held_address_in(terminal.folder / "usual.log"), token)
+                assert held.rejection("WalletService/Withdraw", **PAYOUT) == "ROOM_HELD"
+            terminal.run(STOP)
+        else:
+            terminal.run("razz-dealer serve --listen 127.0.0.1:0", exit_code=2)
+            assert "restore.md" in terminal.read("err"), terminal.read("err")
 
     def stopped_levels(self, dealer: Client, stopped_by: datetime) -> list[Object]:
         table_ids = [*self.cup, self.safe_cup]
@@ -185,29 +202,33 @@ class Incident:
             assert datetime.fromisoformat(table["settings"]["tournament"]["pauseTime"]) <= stopped_by
         return [table["level"] for table in tables]
 
-    def repeat_the_list(self) -> None:
-        terminal, file = self.terminal, self.terminal.restore_file("lost.jsonl")
-        # departures.py tests the option. Without it, the operator inserts Bob's departure.
-        for step in (9, 11):
-            terminal.steps[step] = terminal.steps[step].replace(" --departures ''", "")
-        terminal.follow(9)
-        assert terminal.read("err") == "lost staff records: 9, lost payments: 8", terminal.read("err")
-        lines = file.read_text().splitlines()
-        deleted = [line for line in lines if json.loads(line)["by"] == "till-3" or '"prize"' in line]
-        lines = [line for line in lines if line not in deleted]
-        departure = block("leave-for-bank").replace("TABLE_ID", self.bobs_table)
+    def repeat_the_list(self) -> tuple[list[Object], datetime]:
+        """Returns the corrected list, and a time by which play was stopped."""
+        terminal = self.terminal
+        # departures.py tests the departures. Without them, the operator inserts Bob's.
+        listed = terminal.list_lost("--no-departures")
+        assert "lost staff records: 9, lost payments: 8" in terminal.read("err"), terminal.read("err")
+        deleted = [line for line in listed if line["by"] == "till-3" or line.get("reference") == "prize"]
+        lines = [line for line in listed if line not in deleted]
+
+        departure = json.loads(block("leave-for-bank").replace("TABLE_ID", self.bobs_table))
+        attempts = []
         for correction, symptom in ((departure, f"seat at table {self.bobs_table}"), (None, "12000")):
-            file.write_text("\n".join(lines))
-            output = terminal.run(terminal.steps[10], exit_code=1)
+            output = terminal.repeat(lines, exit_code=1)
+            attempts.append(datetime.now(UTC))
             for expected in (symptom, "BALANCE_TOO_LOW", "SuspendPlayer waits for line", "TABLE_NOT_FOUND"):
                 assert expected in output, output
-            withdrawal = next(index for index, line in enumerate(lines) if '"bank-1002"' in line)
-            (deposit,) = (line for line in terminal.read("err").splitlines() if line.startswith("{"))
+            withdrawal = next(index for index, line in enumerate(lines) if line["requestId"] == "bank-1002")
+            (deposit,) = suggested_lines(output).values()
             lines.insert(withdrawal, correction or deposit)
-        lines.insert(0, json.dumps({"call": "CollectRake", "tableId": self.raked_table, "requestId": "rake"}))
-        file.write_text("\n".join(lines).replace(self.lost_table, self.late_cup))
-        terminal.follow(10)
-        assert terminal.follow(11).splitlines() == deleted + [line for line in lines if self.lost_table in line]
+        self.check_that_no_dealer_serves()
+
+        (pause,) = (line for line in lines if line.get("tableId") == self.lost_table)
+        lines[lines.index(pause)] = pause | {"tableId": self.late_cup}
+        lines.insert(0, {"call": "CollectRake", "tableId": self.raked_table, "requestId": "rake"})
+        terminal.repeat(lines)
+        assert terminal.list_lost("--no-departures") == [*deleted, pause]
+        return lines, attempts[0]
 
     def check_repeated_requests(self) -> None:
         dealer = self.dealer
@@ -232,6 +253,6 @@ class Incident:
         dealer.call("WalletService/Deposit", playerId=ODD_ID, amount=1000)
         seat = {"tableId": self.cash, "playerId": ODD_ID, "buyIn": 1000}
         assert dealer.rejection("TableService/TakeSeat", **seat) == "PLAYER_SUSPENDED"
-        terminal.run(f'python3 "$TOOL" send /dev/null --connect {dealer.address} --token-file operator.token', 2)
-        assert "play is not stopped" in terminal.read("err")
-        terminal.run("systemctl stop razz-dealer && razz-dealer reconcile --config razz.toml")
+        terminal.run("systemctl stop razz-dealer")
+        assert "not held" in terminal.repeat([], exit_code=2)
+        terminal.run("razz-dealer reconcile")

@@ -1,126 +1,177 @@
-"""Restores a backup of 0.4.0, whose schema cannot store a stop yet: directly, with Compose and with the chart."""
+"""Restores backups of 0.8.0, and of 0.4.0, whose schema cannot store a stop yet."""
 
 import gzip
 import json
 import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
 
+from incident import balance
 from node import Node
-from support import MINIMAL, run
-from terminal import CONTAINER_PAGES, ROOT, Client, Terminal, block, wait_for
+from support import run
+from terminal import (
+    HOLD,
+    LIST,
+    LOAD,
+    REPEAT,
+    RESUME_PLAY,
+    ROOT,
+    STOP,
+    Client,
+    Terminal,
+    block,
+    blocks,
+    wait_for,
+)
 
-RELEASE = ROOT / "tests/compat/releases/380791b/postgres"
-FILES = json.loads((RELEASE / "init/folder.json").read_text())["files"]
+OLDEST, NEWEST = (ROOT / "tests/compat/releases" / commit for commit in ("380791b", "f8e0dd4"))
 LOST_REVOCATION = """INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash)
-    SELECT max(number) + 1, 'revoke', 'till-3', 'Stolen', 'olga', 'lost', sha256('') FROM staff_records"""
-
-
-def install(terminal: Terminal, server: Node) -> None:
-    """Leaves the release's files, its backup razz.dump, and its database with one more staff record."""
-    if not (dump := server.folder / "razz.dump").exists():
-        server.sql("CREATE ROLE postgres LOGIN SUPERUSER; ALTER SYSTEM SET fsync = off; SELECT pg_reload_conf()")
-        server.sql("SET ROLE owner;" + gzip.decompress((RELEASE / "database.sql.gz").read_bytes()).decode())
-        terminal.run(f"pg_dump --format custom --file {dump} {server.psql[-1]}")
-        administer(server, "ALTER DATABASE razz RENAME TO released")
-    administer(server, "DROP DATABASE IF EXISTS razz (FORCE); DROP DATABASE IF EXISTS razz_old")
-    administer(server, "CREATE DATABASE razz TEMPLATE released OWNER owner")
-    server.sql(LOST_REVOCATION)
-    shutil.copy(dump, terminal.folder)
-    for name, file in FILES.items():
-        text = file["text"].replace("{database}", f"postgres://dealer@{server.address}/razz")
-        (terminal.folder / name).write_text(text.replace("{folder}", str(terminal.folder)))
-        (terminal.folder / name).chmod(0o600)
-    (terminal.folder / "operator.token").write_text(terminal.issue("olga", "operator"))
+    SELECT max(number) + 1, 'revoke', 'till-3', 'Stolen', 'olga', 'lost', {hash} FROM staff_records"""
+SQLITE_BACKUP = "backups/razz-2027-01-31.db"
 
 
 def administer(server: Node, statements: str) -> None:
     run(*server.psql[:-1], f"postgres://admin@{server.address}/postgres", stdin=statements)
 
 
-def check_first_dealer(first: Client, output: str, usual_token: str) -> None:
+def install(terminal: Terminal, server: Node | None, release: Path = OLDEST) -> None:
+    """Leaves the release's files, its backup, and its database with one more staff record."""
+    folder = release / ("postgres" if server else "sqlite")
+    if server:
+        install_postgres(terminal, server, folder)
+    else:
+        install_sqlite(terminal, folder)
+
+    for name, file in json.loads((folder / "init/folder.json").read_text())["files"].items():
+        text = file["text"].replace("{database}", f"postgres://dealer@{server and server.address}/razz")
+        (terminal.folder / name).write_text(text.replace("{folder}", str(terminal.folder)))
+        (terminal.folder / name).chmod(0o600)
+    (terminal.folder / "operator.token").write_text(terminal.issue("olga", "operator"))
+
+
+def install_postgres(terminal: Terminal, server: Node, folder: Path) -> None:
+    if not server.sql("SELECT 1 FROM pg_roles WHERE rolname = 'postgres'"):
+        server.sql("CREATE ROLE postgres LOGIN SUPERUSER; ALTER SYSTEM SET fsync = off; SELECT pg_reload_conf()")
+    administer(server, "DROP DATABASE IF EXISTS razz (FORCE); DROP DATABASE IF EXISTS razz_old")
+    administer(server, "CREATE DATABASE razz OWNER owner")
+    server.sql("SET ROLE owner;" + gzip.decompress((folder / "database.sql.gz").read_bytes()).decode())
+
+    terminal.run(f"pg_dump --format custom --file razz.dump {server.psql[-1]}")
+    server.sql(LOST_REVOCATION.format(hash="sha256('')"))
+
+
+def install_sqlite(terminal: Terminal, folder: Path) -> None:
+    (terminal.folder / "razz.db").write_bytes(gzip.decompress((folder / "database.db.gz").read_bytes()))
+    (terminal.folder / "backups").mkdir()
+
+    with closing(sqlite3.connect(terminal.folder / "razz.db", isolation_level=None)) as database:
+        database.execute("VACUUM INTO ?", (str(terminal.folder / SQLITE_BACKUP),))
+        database.execute(LOST_REVOCATION.format(hash="zeroblob(32)"))
+
+
+def repeat_the_file(terminal: Terminal) -> str:
+    """Follows step 4, and returns the name of the new log."""
+    output = terminal.run(REPEAT)
+
     assert "play is stopped" in output and " voided\n" in output and "\n0 voided" not in output, output
-    assert first.is_stopped()
-    assert Client(first.address, usual_token).rejection("WalletService/ListWallets") == "NOT_AUTHENTICATED"
+    verifier_key = terminal.read("tlog.key.pub").splitlines()[-1]
+    assert verifier_key in output, output
+    return verifier_key.split("+")[0]
 
 
-def finish(terminal: Terminal, hands: int, stolen: str, operator: str) -> None:
-    verifier_key = terminal.follow(12, 14).split()[-1]
-    dealer = terminal.usual_dealer(operator)
+def finish(terminal: Terminal, stolen: str, log_name: str) -> Client:
+    """Follows step 5, and returns a cashier's client."""
+    hands = terminal.count("hands")
+    dealer = terminal.start_dealer(terminal.issue("lobby", "platform", "cashier", "operator"))
     assert terminal.usual_dealer(stolen).rejection("WalletService/ListWallets") == "NOT_AUTHENTICATED"
     assert dealer.is_stopped() and terminal.count("hands") == hands
-    terminal.follow(15)
+
+    terminal.run(RESUME_PLAY)
+
     wait_for(lambda: not dealer.is_stopped())
-    name = verifier_key.split("+")[0]
-    assert name == terminal.run('echo "poker.example/razz/$NAME"')
-    wait_for(lambda: name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
+    wait_for(lambda: log_name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
+    return dealer
 
 
 def without_the_old_database(server: Node) -> None:
     with Terminal(server) as terminal:
-        install(terminal, server)
-        hands, stolen = terminal.count("hands"), terminal.issue("till-3", "cashier")
-        output = terminal.follow(1, 8)
-        first = terminal.first_dealer(terminal.restore_file("dealer.log"))
-        check_first_dealer(first, output, stolen)
+        install(terminal, server, OLDEST)
+        stolen = terminal.issue("till-3", "cashier")
+        terminal.load_and_hold()
+        assert [line["name"] for line in terminal.list_lost("--no-departures")] == ["till-3"]
         administer(server, "DROP DATABASE razz_old")
-        terminal.run(terminal.steps[9], exit_code=2)
+        terminal.run(LIST, exit_code=2)
 
         for bad in ("{", "[]", '{"call": "ResumePlay", "requestId": "early"}'):
-            terminal.restore_file("lost.jsonl").write_text(block("ticket-71") + bad)
-            terminal.run(terminal.steps[10], exit_code=2)
+            (terminal.folder / "lost.jsonl").write_text(block("ticket-71") + bad)
+            terminal.run(REPEAT, exit_code=2)
         assert terminal.count("staff_records WHERE subject = 'till-3'") == 0
-        terminal.restore_file("lost.jsonl").write_text(block("ticket-71"))
-        assert terminal.follow(10) == "3 of 3 requests are done"
-        finish(terminal, hands, stolen, terminal.read("operator.token"))
+
+        (terminal.folder / "lost.jsonl").write_text(block("ticket-71"))
+        log_name = repeat_the_file(terminal)
+        assert "3 of 3 requests are done" in terminal.read("out")
+        finish(terminal, stolen, log_name)
     print("ok: a backup of 0.4.0, with a list that the operator has written")
 
 
-def check_missing_deck_key(terminal: Terminal) -> None:
-    """Compose replaces a deck key only on the operator's command."""
-    terminal.run("docker compose stop dealer-1 dealer-2 && rm keys/razz.key")
-
-    refusal = terminal.run("docker compose up --detach 2>&1", exit_code=2)
-
-    assert "razz.key is missing" in refusal and not (terminal.folder / "keys/razz.key").exists(), refusal
-    terminal.run(block("keys new /keys/razz.key", (ROOT / "docs/operate/keys.md").read_text()))
-    terminal.run("docker compose up --detach")
-
-
-def with_compose(server: Node) -> None:
-    with Terminal(server, "With Compose") as terminal:
-        install(terminal, server)
-        shutil.copy(ROOT / "deploy/make-passwords", terminal.folder)
-        terminal.run("mkdir keys tokens && cp deck.key razz.key && ./make-passwords")
-        terminal.run(block("<razz.key", CONTAINER_PAGES["With Compose"]))
-        terminal.run("docker compose run --rm keys")
-        hands, stolen = terminal.count("hands"), terminal.issue("till-3", "cashier", key="tokens/tokens.pem")
-        output = terminal.follow(1, 8)
-        check_first_dealer(terminal.first_dealer(terminal.folder / "first.log"), output, stolen)
-        assert terminal.follow(9, 11).strip() == "1 of 1 requests are done"
-        finish(terminal, hands, stolen, terminal.issue("olga", "operator", key="tokens/tokens.pem"))
-        check_missing_deck_key(terminal)
-    print("ok: a backup of 0.4.0, with the services of Compose")
+def load_again(terminal: Terminal) -> None:
+    """Replaces the restored database, and keeps the old one."""
+    if terminal.server:
+        terminal.run(LOAD.replace("ALTER DATABASE razz RENAME TO razz_old", "DROP DATABASE IF EXISTS razz"))
+        terminal.run(HOLD)
+    else:
+        (commands,) = blocks("With SQLite")
+        terminal.run(commands.replace("razz_old ", "first_attempt "))
 
 
-def on_kubernetes(server: Node) -> None:
-    with Terminal(server, "On Kubernetes") as terminal:
-        install(terminal, server)
-        # This is what CloudNativePG would leave.
-        administer(server, "ALTER DATABASE razz RENAME TO razz_old; CREATE DATABASE razz TEMPLATE released OWNER owner")
-        shutil.copy(ROOT / "deploy/helm/razz-database/ci/all-values.yaml", terminal.folder / "database.yaml")
-        secrets = server.secrets | {"razz-keys": {"razz.key": terminal.read("deck.key")}}
-        secrets |= {"tokens": {"jwks.json": terminal.read("token-keys.json")}}
-        (terminal.folder / "secrets.json").write_text(json.dumps(secrets))
-        values = {"database": {"host": server.address, "sslmode": "disable"}, "logKey": "razz-log-key-2"}
-        (terminal.folder / "dealers.yaml").write_text(json.dumps(MINIMAL | values | {"httpJson": True}))
+def archive_the_old_database(terminal: Terminal) -> None:
+    if terminal.server:
+        administer(terminal.server, "DROP DATABASE razz_old")
+    else:
+        shutil.rmtree(terminal.folder / "razz_old")
 
-        hands, stolen = terminal.count("hands"), terminal.issue("till-3", "cashier")
-        output = terminal.follow(1, 8)
-        check_first_dealer(terminal.first_dealer(terminal.folder / "first.log"), output, stolen)
-        assert terminal.follow(9, 11).strip() == "1 of 1 requests are done"
-        operator = terminal.read("operator.token")
-        finish(terminal, hands, stolen, operator)
 
-        for name, is_stopped in (("$NAME", False), ("another-restore", True)):
-            terminal.run(f"helm upgrade razz-dealer deploy/helm/razz-dealer -f dealers.yaml --set stopPlay={name}")
-            assert terminal.usual_dealer(operator).is_stopped() == is_stopped, name
-    print("ok: a backup of 0.4.0 with the chart, whose later upgrade does not stop play again")
+def one_backup_three_times(server: Node | None) -> None:
+    """The backup is loaded again before step 5, and once more after the restored room has taken a payment."""
+    with Terminal(server) as terminal:
+        install(terminal, server, NEWEST)
+        stolen, log_key = terminal.issue("till-3", "cashier"), terminal.read("tlog.key")
+        log_names = [terminal.read("tlog.key.pub").split("+")[0]]
+
+        for load in (Terminal.load_and_hold, load_again):
+            load(terminal)
+            assert [line["call"] for line in terminal.list_lost("--no-departures")] == ["RevokeTokens"]
+            log_names.append(repeat_the_file(terminal))
+        dealer = finish(terminal, stolen, log_names[-1])
+        dealer.call("WalletService/Deposit", playerId="newcomer", amount=70)
+
+        archive_the_old_database(terminal)
+        terminal.load_and_hold()
+        assert [line["call"] for line in terminal.list_lost("--no-departures")] == ["RevokeTokens", "Deposit"]
+        log_names.append(repeat_the_file(terminal))
+
+        assert balance(finish(terminal, stolen, log_names[-1]), "newcomer") == 70
+        assert len(set(log_names)) == len(log_names) and terminal.read("tlog.key") == log_key
+        terminal.run(STOP)
+        terminal.run("razz-dealer reconcile")
+    print(f"ok: on {'Postgres' if server else 'SQLite'}, a backup of 0.8.0 starts another log at each restore")
+
+
+def rehearsal() -> None:
+    with Terminal(None) as terminal:
+        install(terminal, None, NEWEST)
+        terminal.run("rm tlog.key && sed -i /^tlog-key-file/d razz.toml")
+
+        terminal.load_and_hold()
+        terminal.repeat(terminal.list_lost())
+
+        assert terminal.start_dealer(terminal.read("operator.token")).is_stopped()
+    print("ok: a rehearsal needs no log key")
+
+
+def check(server: Node) -> None:
+    without_the_old_database(server)
+    one_backup_three_times(server)
+    one_backup_three_times(None)
+    rehearsal()

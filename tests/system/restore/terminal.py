@@ -1,7 +1,7 @@
 """An operator's bash session, in which the commands of docs/operate/restore.md run as printed.
 
-Only addresses and the tool's path are replaced. substitutes.py takes the place of systemctl, docker, helm and kubectl,
-and `sync` does nothing.
+Only addresses are replaced. substitutes.py takes the place of systemctl, docker, helm and kubectl, and `sync` does
+nothing.
 """
 
 import json
@@ -29,13 +29,6 @@ from support import BINARY, PATIENCE, Object
 T = TypeVar("T")
 ROOT = Path(__file__).resolve().parents[3]
 PAGE = (ROOT / "docs/operate/restore.md").read_text()
-CONTAINER_PAGES = {
-    "With Compose": (ROOT / "docs/operate/restore-compose.md").read_text(),
-    "On Kubernetes": (ROOT / "docs/operate/restore-kubernetes.md").read_text(),
-}
-STEPS = range(1, 16)
-# For each step of those two pages, the corresponding step of restore.md.
-CONTAINER_STEPS = (1, 2, 3, 7, 9, 10, 11, 12, 14, 15)
 BLOCK = r"^ *```(?:sh|json)\n(.*?)^ *```"
 
 
@@ -49,27 +42,12 @@ def section(title: str, page: str = PAGE) -> str:
     return page.split(f"\n## {title}\n")[1].split("\n## ")[0]
 
 
-def numbered_blocks(page: str) -> list[str]:
-    """The commands of a page's steps, each of which must have one block."""
-    text = section("The steps", page)
-    steps = re.findall(rf"(?ms)^(\d+)\. .*?{BLOCK}", text)
-    assert [int(number) for number, _ in steps] == list(range(1, text.count("```sh") + 1))
-    return [code for _, code in steps]
+def blocks(title: str, page: str = PAGE) -> list[str]:
+    """The shell blocks of a section."""
+    return [textwrap.dedent(code) for code in re.findall(r"(?ms)^ *```sh\n(.*?)^ *```", section(title, page))]
 
 
-def read_steps(variant: str) -> dict[int, str]:
-    """The commands of each step, numbered as in restore.md. A variant leaves the steps empty that it has merged."""
-    if variant in CONTAINER_PAGES:
-        blocks = numbered_blocks(CONTAINER_PAGES[variant])
-        steps = dict.fromkeys(STEPS, "") | dict(zip(CONTAINER_STEPS, blocks, strict=True))
-    else:
-        steps = dict(zip(STEPS, numbered_blocks(PAGE), strict=True))
-        replacement = rf"(?ms)Replace \*\*steps (\d+) to (\d+)\*\*.*?{BLOCK}"
-        for first, last, code in re.findall(replacement, section(variant) if variant else ""):
-            steps |= dict.fromkeys(range(int(first), int(last) + 1), "") | {int(first): code}
-
-    assert [number for number, code in steps.items() if "resume-play" in code] == [len(steps)]
-    return {number: textwrap.dedent(code) for number, code in steps.items()}
+STOP, NAME_DATABASES, LOAD, HOLD, LIST, REPEAT, START, RESUME_PLAY = blocks("The steps")
 
 
 def wait_for(condition: Callable[[], T | None]) -> T:
@@ -86,6 +64,11 @@ def address_in(log: Path) -> str:
     found = wait_for(lambda: re.search(r"(?m)serving address=(\S+)\s|^(razz-dealer|error): ", log.read_text()))
     assert found[1], log.read_text()
     return found[1]
+
+
+def held_address_in(log: Path) -> str:
+    """Waits until the dealer that writes this log says that the room is held."""
+    return wait_for(lambda: re.search(r"held address=(\S+)\s", log.read_text()))[1]
 
 
 class Client:
@@ -118,9 +101,9 @@ class Client:
 class Terminal(ExitStack):
     """Works in an empty folder. Without a Postgres server, the database is razz.db there."""
 
-    def __init__(self, server: Node | None, variant: str = "") -> None:
+    def __init__(self, server: Node | None) -> None:
         super().__init__()
-        self.server, self.steps = server, read_steps(variant)
+        self.server = server
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         (self.folder / "bin").mkdir()
         (self.folder / "bin/razz-dealer").symlink_to(BINARY)
@@ -145,8 +128,7 @@ class Terminal(ExitStack):
             commands = re.sub(r"@db1/(\w+)[^']*", rf"@{self.server.address}/\1", commands)
         if "dealer.example.com" in commands:
             commands = commands.replace("https://dealer.example.com:50051", address_in(self.folder / "usual.log"))
-        commands = re.sub(r"TOOL=\S*after-restore", f"TOOL={ROOT}/deploy/after-restore", commands)
-        return commands.replace(":50059", ":0")
+        return commands
 
     def run(self, commands: str, exit_code: int = 0) -> str:
         """Returns standard output. Each line, or chain of lines, counts towards the exit code."""
@@ -160,19 +142,27 @@ class Terminal(ExitStack):
         assert self.read("status") == str(exit_code), "\n".join([commands, self.read("out"), self.read("err")])
         return self.read("out")
 
-    def follow(self, first: int, last: int = 0) -> str:
-        return "\n".join(self.run(self.steps[number]) for number in range(first, (last or first) + 1))
-
     def read(self, name: str) -> str:
         return (self.folder / name).read_text().strip()
 
-    def restore_file(self, name: str) -> Path:
-        return self.folder / self.run('echo "$NAME"') / name
+    def load_and_hold(self, instead_of_hold: str = "--hold") -> None:
+        """Follows steps 1 and 2."""
+        for commands in [STOP, NAME_DATABASES, LOAD, HOLD] if self.server else [STOP, *blocks("With SQLite")]:
+            self.run(commands.replace("--hold", instead_of_hold))
 
-    def first_dealer(self, log: Path) -> Client:
-        """Puts the port that the operator's dealer has chosen into FIRST."""
-        self.run(f"FIRST={address_in(log)}")
-        return Client(address_in(log), self.run('cat "$NAME/token"'))
+    def list_lost(self, departures: str = "--departures ''") -> list[Object]:
+        """Follows step 3."""
+        self.run(LIST.replace("--departures ''", departures))
+        return [json.loads(line) for line in self.read("lost.jsonl").splitlines()]
+
+    def repeat(self, lines: list[Object], exit_code: int = 0) -> str:
+        """Follows step 4 with these lines, and returns both outputs."""
+        (self.folder / "lost.jsonl").write_text("\n".join(map(json.dumps, lines)))
+        return f"{self.run(REPEAT, exit_code)}\n{self.read('err')}"
+
+    def start_dealer(self, token: str) -> Client:
+        self.run(START)
+        return self.usual_dealer(token)
 
     def usual_dealer(self, token: str) -> Client:
         return Client(address_in(self.folder / "usual.log"), token)
@@ -180,8 +170,15 @@ class Terminal(ExitStack):
     def issue(self, name: str, *roles: str, key: str = "token-key.pem") -> str:
         return self.run(f"razz-dealer tokens issue --key {key} --name {name} --role {' --role '.join(roles)}")
 
-    def count(self, source: str) -> int:
+    def number(self, query: str) -> int:
         if self.server:
-            return int(self.server.sql(f"SELECT count(*) FROM {source}"))
+            return int(self.server.sql(query))
         with closing(sqlite3.connect(f"file:{self.folder}/razz.db?mode=ro", uri=True)) as connection:
-            return int(connection.execute(f"SELECT count(*) FROM {source}").fetchone()[0])
+            return int(connection.execute(query).fetchone()[0])
+
+    def count(self, source: str) -> int:
+        return self.number(f"SELECT count(*) FROM {source}")
+
+    def balance(self, wallet: str) -> int:
+        """Works while the room is held. A wallet in another currency is named like "ann play"."""
+        return self.number(f"SELECT coalesce(sum(balance), 0) FROM wallets WHERE player = '{wallet}'")

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from guest import Failed, Guest
-from room import CLIENT, FOLDER, ROOT, TIME_LIMITS, Room, blocks, call, checked, passwords
+from room import CLIENT, DEALER, FOLDER, ROOT, TIME_LIMITS, Room, blocks, call, checked, passwords
 
 # More than a command syncs one by one.
 EXPORTED_HANDS = 110
@@ -169,9 +169,17 @@ def expire_watchers_token(room: Room) -> None:
     room.check("a new token clears the alert", "RazzLogWatcherStalled" not in room.alerts())
 
 
+def check_that_nothing_was_held(room: Room) -> None:
+    """The journal covers all boots, so this judges every scene before the restore."""
+    room.wait_until_ready()
+    boots = int(room.guest.run("journalctl --unit razz-dealer --output json | jq -r ._BOOT_ID | sort -u | wc -l"))
+    room.check(f"the journal has {boots} boots of the dealer", boots > 1)
+    room.check("no restart, power cut, jump of the clock or change of keys has held the room", not room.has_been_held())
+
+
 def restore(room: Room) -> None:
     guest = room.guest
-    step = dict(enumerate(blocks("restore", "The steps"), start=1))
+    stop, name, load, hold, list_lost, repeat, start, resume_play = blocks("restore", "The steps")
     room.pay("Deposit", "before-the-backup")
     room.as_dealer(blocks("backup", "Postgres")[0], blocks("suspend")[0].splitlines()[0])
     saved = "ls /var/lib/razz-log-watcher/*.checkpoint | tail -n 1"
@@ -179,25 +187,26 @@ def restore(room: Room) -> None:
     room.pay("Withdraw", "after-the-backup")
     guest.wait_until(f"test $({saved}) != {newest}")
 
-    room.as_root(step[1])
-    room.as_dealer(*(step[number] for number in range(2, 7)))
-    for name, interrupt in {"a power cut": guest.cut_power_and_boot, "a reboot": guest.reboot}.items():
+    room.as_root(stop)
+    room.as_dealer(name, load)
+    for event, interrupt in {"a power cut": guest.cut_power_and_boot, "a reboot": guest.reboot}.items():
         interrupt()
-        room.check(f"the dealer stays stopped after {name}", room.unit("razz-dealer") == "inactive")
+        room.check(f"the dealer stays stopped after {event}", room.unit("razz-dealer") == "inactive")
 
-    # The operator repeats step 4 by mistake, and is interrupted again after steps 7 to 9.
-    resume = checked(*blocks("restore", "Resume a restore"), step[3])
-    room.check("step 4 cannot be repeated", not guest.succeeds(room.dealers_shell(resume, step[4])))
-    wait_for_dealer = 'until grep -q serving "$NAME/dealer.log"; do sleep 0.5; done'
-    room.as_dealer(resume, step[7], step[8], wait_for_dealer, step[9])
-    key = guest.run(f"sha256sum {FOLDER}/tlog.key")
+    # The operator loads the backup again and starts the dealer, both by mistake, and loses power twice more.
+    room.check("the old database cannot be replaced", not guest.succeeds(room.dealers_shell(name, load)))
+    room.as_dealer(name, hold)
     guest.cut_power_and_boot()
+    guest.run("systemctl start razz-dealer")
+    guest.wait_until(f"curl -s --cacert /etc/razz-dealer/ca.pem {DEALER}/readyz | grep 'is held'")
+    room.check("the hold outlasts a power cut, and the journal has it", room.has_been_held())
+    room.as_root(stop)
 
-    room.as_dealer(resume, 'rm -f "$NAME/dealer.log"', step[7], step[8], wait_for_dealer, step[10], step[11], step[12])
-    room.check("a repeated step 7 keeps the new log key", guest.run(f"sha256sum {FOLDER}/tlog.key") == key)
-    room.as_root(step[13])
-    verifier_key = room.as_dealer(resume, step[14]).splitlines()[-1].split()[-1]
-    room.as_dealer(resume, "export RAZZ_CA=/etc/razz-dealer/ca.pem", step[15])
+    room.as_dealer(name, list_lost, repeat)
+    guest.cut_power_and_boot()
+    verifier_key = guest.run(f"tail -n 1 {FOLDER}/tlog.key.pub")
+    room.as_root(start)
+    room.as_dealer(name, "export RAZZ_CA=/etc/razz-dealer/ca.pem", resume_play)
 
     guest.cut_power_and_boot()
     room.wait_until_ready()
@@ -227,6 +236,7 @@ SCENES = [
     cut_power_after_each_write,
     run_timers,
     expire_watchers_token,
+    check_that_nothing_was_held,
     restore,
 ]
 

@@ -70,7 +70,11 @@ class Room:
         return self.guest.run(f'cd / && sudo -u postgres psql -XAtq razz -c "{statement}"')
 
     def wait_until_ready(self) -> None:
+        """A hold never ends by itself, so it also fails this wait if a power cut has taken the journal's record."""
         self.guest.wait_until(f"curl -sf --cacert /etc/razz-dealer/ca.pem {DEALER}/readyz")
+
+    def has_been_held(self) -> bool:
+        return "held address=" in self.guest.run("journalctl --unit razz-dealer --priority err --output cat")
 
     def pay(self, method: str, request_id: str, amount: int = 1000) -> None:
         self.guest.run(call(f"WalletService/{method}", playerId="ann", amount=amount, requestId=request_id))
