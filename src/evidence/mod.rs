@@ -29,6 +29,7 @@ pub(crate) use file::FORMAT as EVIDENCE_FORMAT;
 pub use inclusion::Inclusion;
 pub(crate) use json::decode as decode_text;
 pub use leaf::{Leaf, LeafError, Subject};
+pub(crate) use note::MAX_NAME_BYTES;
 pub use note::{Malformed, SignatureError, Signer, Verifier};
 pub use proof_file::InvalidProofFile;
 pub(crate) use proof_file::{FORMAT as PROOF_FORMAT, MAX_KIB as MAX_PROOF_KIB, Proof, ProofFile};

@@ -15,7 +15,8 @@ const ALGORITHM: u8 = 1;
 pub(super) const SECRET_PREFIX: &str = "PRIVATE+KEY+";
 pub(super) const SIGNATURE_PREFIX: &str = "\u{2014} ";
 
-const MAX_NAME_BYTES: usize = 255;
+/// The maximum length of the name of a log.
+pub(crate) const MAX_NAME_BYTES: usize = 255;
 const MAX_SIGNATURES: usize = 100;
 /// The maximum size of a signed note. It leaves room for third parties (witnesses) to add large signatures that use
 /// other algorithms.
@@ -113,6 +114,11 @@ impl Signer {
     /// The matching public key.
     pub const fn verifier(&self) -> &Verifier {
         &self.verifier
+    }
+
+    /// The secret from which the key was made.
+    pub(crate) fn seed(&self) -> &[u8; 32] {
+        &self.seed
     }
 
     /// Returns the line to store in a key file, without a line feed: `PRIVATE+KEY+NAME+ID+KEY`.

@@ -7,6 +7,7 @@ mod checks;
 mod error;
 pub(crate) mod feed;
 mod proofs;
+mod release;
 mod run;
 mod signing;
 mod tile;
@@ -23,6 +24,7 @@ use tokio::sync::watch;
 
 pub use error::LogError;
 pub use proofs::LatestCheckpoint;
+pub use release::{keys_for_checkpoint, keys_for_release, keys_for_store, release_time, verifiers_for_releases};
 pub(crate) use tile::RecentTiles;
 pub(crate) use tiles::Tiles;
 pub use turn::Progress;

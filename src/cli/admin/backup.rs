@@ -19,6 +19,7 @@ use crate::keyfile;
 use crate::store::sqlite::{self, BackupSummary, Schema, SqliteStore};
 use crate::store::{Store, StoreError};
 use crate::text::escape_for_terminal;
+use crate::tlog::keys_for_checkpoint;
 use crate::world::World;
 
 /// Options of `backup`.
@@ -206,7 +207,10 @@ fn describe_log_keys(args: &BackupArgs, url: &DatabaseUrl, copied: &BackupSummar
     let Some(Ok(checkpoint)) = copied.checkpoint.as_deref().map(str::parse::<Checkpoint>) else { return Vec::new() };
     let default = DefaultKeyFiles::for_database(url).map(|default| default.secret);
     let mut files = read_keys(args.log_keys.files().map(Path::to_owned), default, keyfile::log::load);
-    files.retain(|(_, keys)| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok());
+    files.retain(|(_, roots)| {
+        let keys = keys_for_checkpoint(roots, copied.checkpoint.as_deref());
+        checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()
+    });
     let line = |file: &str| format!("{file}: the key of the log {}", escape_for_terminal(checkpoint.origin()));
     if files.is_empty() {
         return vec![line("NO FILE FOUND (see --tlog-key-file)")];

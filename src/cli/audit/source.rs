@@ -13,9 +13,9 @@ use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
 use crate::grpc::InProcessApi;
-use crate::pb;
 use crate::store::StoreError;
 use crate::world::World;
+use crate::{pb, tlog};
 
 /// Options that select a service or a database to read from.
 #[derive(Clone, Debug, clap::Args)]
@@ -87,7 +87,9 @@ impl SourceArgs {
         let url = DatabaseUrl::parse(url)?;
         let log_keys = log_keys(&url)?;
         let has_deck_keys = deck_keys::available_keys(&url, &self.keys)?.is_some();
-        let dealer = open_dealer(&url, &self.postgres, &self.keys, mode).await?.with_log_keys(log_keys);
+        let dealer = open_dealer(&url, &self.postgres, &self.keys, mode).await?;
+        let log_keys = tlog::keys_for_store(&log_keys, dealer.store()).await;
+        let dealer = dealer.with_log_keys(log_keys.with_context(|| format!("database {url}"))?);
         Ok(HandSource::Database { direct: InProcessApi(Arc::new(dealer)), url, has_deck_keys })
     }
 }
