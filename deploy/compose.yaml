@@ -34,12 +34,17 @@ x-dealer: &dealer
   restart: unless-stopped
   # A dealer needs up to 17 seconds to finish its calls, sign the log and send its telemetry.
   stop_grace_period: 30s
-  volumes:
-    - keys:/keys:ro
+  # The image checks only the process. Compose never restarts an unhealthy container, so this check can include the
+  # database and the hold. No service may wait for it, because a held dealer stays unhealthy.
+  healthcheck:
+    test: [CMD, /usr/local/bin/razz-dealer, health]
+    interval: 10s
+    timeout: 5s
+    start_period: 30s
   networks: [calls, database, telemetry]
   # Compose stops a service before its dependencies. Envoy drops its connections at SIGTERM, so it must keep running
   # until the dealers have answered their last calls.
-  # No dealer may depend on another: after a fork, `recover` runs in this service before any dealer serves.
+  # No dealer may depend on another: `docker compose run` starts a service's dependencies.
   depends_on:
     envoy:
       condition: service_started
@@ -68,6 +73,9 @@ x-dealer-settings: &dealer-settings
   RAZZ_KEY_FILE: /keys/razz.key
   # From .env. Without it, the log is not signed.
   RAZZ_TLOG_KEY_FILE:
+  # With this file, a restarted dealer notices that the database has gone back. The image's user owns /data, and
+  # therefore a new volume that is mounted there.
+  RAZZ_WITNESS_FILE: /data/witness
   RAZZ_METRICS_LISTEN: 0.0.0.0:9464
   # Envoy has a connection of its own for each client. They all come from its address.
   RAZZ_MAX_CONNECTIONS: 4000
@@ -80,32 +88,18 @@ services:
     environment:
       <<: *dealer-settings
       OTEL_RESOURCE_ATTRIBUTES: service.instance.id=dealer-1
+    volumes:
+      - keys:/keys:ro
+      - witness-1:/data
 
   dealer-2:
     <<: *dealer
     environment:
       <<: *dealer-settings
       OTEL_RESOURCE_ATTRIBUTES: service.instance.id=dealer-2
-
-  # The operator's own dealer in docs/operate/restore.md. It runs only when it is named, and accepts none of the usual
-  # tokens. It has no log key, so it cannot sign a restored database with the old one.
-  restore:
-    <<: *dealer
-    profiles: [restore]
-    restart: "no"
-    environment:
-      RAZZ_LISTEN: 0.0.0.0:50051
-      RAZZ_PLAIN_HTTP: 1
-      RAZZ_HTTP_JSON: 1
-      RAZZ_TOKEN_KEYS: /keys/restore.json
-      RAZZ_DATABASE: postgres://dealer@postgres/razz?sslmode=disable
-      PGPASSWORD: ${DEALER_PASSWORD:?run ./make-passwords first}
-      RAZZ_KEY_FILE: /keys/razz.key
-    networks: [published, database]
-    ports: ["127.0.0.1:50059:50051"]
-    depends_on:
-      postgres:
-        condition: service_healthy
+    volumes:
+      - keys:/keys:ro
+      - witness-2:/data
 
   # Sends all calls to dealer-1, and to dealer-2 while that fails.
   envoy:
@@ -187,7 +181,7 @@ services:
         if test -n "$$needed"; then
           echo "The database has encrypted decks, but /keys/razz.key is missing. It needs:"
           echo "$$needed"
-          echo "Put the key back from a backup, as in docs/operate/restore-compose.md. If it is lost for good, run:"
+          echo "Put the key back from a backup, as in docs/operate/restore.md. If it is lost for good, run:"
           echo "  docker compose run --rm keys 'razz-dealer keys new /keys/razz.key'"
           echo "Open hands can then only be voided, and the hole cards of past hands stay unreadable."
           exit 2
@@ -203,9 +197,10 @@ services:
       migrate:
         condition: service_completed_successfully
 
-  # Runs at each start, and stops when it is done. Creates the key of the log if it does not exist, and starts the log.
-  # It starts the log only once, and only for a key that it has created. Otherwise the owner of the database could
-  # erase the checkpoint, and the next restart would sign a forged log. So the reminder is not in the database.
+  # Runs at each start, and stops when it is done. Creates the key of the log if it does not exist, and starts the log
+  # of an unused database. Any other database may be restored or rewritten, so only a person starts its log.
+  # The job tries once for each key. Otherwise the owner of the database could empty it, and the next restart would sign
+  # a second history. So the reminder is not in the database.
   log-key:
     <<: *locked-down
     build:
@@ -221,7 +216,7 @@ services:
           razz-dealer tlog new-key "$$key" --name "$${LOG_NAME:?is not set in .env}"
         fi
         if test -s "$$key.start"; then
-          razz-dealer tlog start --tlog-key-file "$$key"
+          razz-dealer tlog start --if-unused --tlog-key-file "$$key"
           : >"$$key.start"
         fi
     environment:
@@ -238,6 +233,29 @@ services:
       # If the whole volume is lost, that service fails before this one creates a key.
       deck-key:
         condition: service_completed_successfully
+
+  # Runs only when it is named, as in `docker compose run --rm rotate deck`. It takes the next step of a key's rotation.
+  # Only the owner of the schema may re-encrypt decks.
+  rotate:
+    <<: *locked-down
+    profiles: [rotate]
+    build: *build
+    entrypoint: [/usr/local/bin/razz-dealer, keys, rotate]
+    ulimits:
+      core: 0
+    environment:
+      RAZZ_DATABASE: postgres://owner@postgres/razz?sslmode=disable
+      PGPASSWORD: ${OWNER_PASSWORD:?run ./make-passwords first}
+      RAZZ_KEY_FILE: /keys/razz.key
+      RAZZ_TLOG_KEY_FILE:
+    volumes:
+      - keys:/keys
+    networks: [database]
+    depends_on:
+      postgres:
+        condition: service_healthy
+    healthcheck:
+      disable: true
 
   postgres:
     <<: *locked-down
@@ -334,4 +352,6 @@ volumes:
   database:
   keys:
   tokens:
+  witness-1:
+  witness-2:
   metrics:

@@ -18,16 +18,9 @@ replicas: 2
 # Run `migrate --finish` when the old dealers have stopped. It puts the new rules in force, and rules out a rollback.
 finishUpgrade: true
 
-# After a restore, set this to the current time, such as "2027-01-31T19:30:00Z". Before the dealers start, a job then
-# voids the unfinished hands that were dealt earlier. See docs/operate/restore-kubernetes.md.
-voidDealtBefore: ""
-# After a restore, set this to a new name, such as restore-20270131. The same job then stops play until you resume it.
-# Each name stops play only once. With replicas: 0 and finishUpgrade, `migrate --finish` runs first, which a backup of
-# an older release needs.
-stopPlay: ""
-# A secret with the jwks.json of a new token key. With stopPlay and replicas: 0, this starts one dealer for the
-# operator. It accepts only that key's tokens, and only through `kubectl port-forward`.
-restoreTokenKeys: ""
+# For a restore: runs `migrate --finish` and `recover --hold`. It needs replicas: 0, so it cannot stay set by mistake
+# and hold the room again. See docs/operate/restore.md#on-kubernetes.
+hold: false
 
 # Each default belongs to the chart razz-database, installed under that name.
 database:
@@ -42,6 +35,8 @@ database:
   sslmode: verify-full
   # A secret with the ca.crt that has signed the database's certificate. With "", verify-full trusts the public CAs.
   ca: razz-database-ca
+  # For a restore: the same for the old database. `recover --old` finds it in /old-database/ca.crt in a dealer's pod.
+  oldCa: ""
 
 # A secret with the key file razz.key, which encrypts all decks.
 keys: razz-keys
@@ -116,7 +111,7 @@ audit:
   nightly: "0 2 * * *"
   monthly: "0 4 1 * *"
 
-# The jobs for `migrate`, `migrate --finish` and `recover`. They request 100m CPU and 64Mi, and are limited to 256Mi.
+# The jobs for `migrate`, `migrate --finish` and `hold`. They request 100m CPU and 64Mi, and are limited to 256Mi.
 migrate:
   # How long `migrate --finish` waits for old dealers before it fails, on top of their grace period.
   waitSeconds: 900

@@ -21,11 +21,21 @@ MINIMAL: Object = {
 }
 # Nothing of the caller's cluster, database or proxy may reach the programs.
 ENV = {"PATH": os.environ["PATH"], "KUBECONFIG": os.devnull}
+FREE_PORTS = {"RAZZ_LISTEN": "127.0.0.1:0", "RAZZ_METRICS_LISTEN": "127.0.0.1:0"}
 PATIENCE = 300
 
 
-def attempt(*command: str | Path, stdin: str = "", **env: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(command, input=stdin, env=ENV | env, text=True, capture_output=True, timeout=PATIENCE)
+def attempt(
+    *command: str | Path, stdin: str = "", **env: str
+) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        command,
+        input=stdin,
+        env=ENV | env,
+        text=True,
+        capture_output=True,
+        timeout=PATIENCE,
+    )
 
 
 def run(*command: str | Path, stdin: str = "", **env: str) -> str:
@@ -35,8 +45,15 @@ def run(*command: str | Path, stdin: str = "", **env: str) -> str:
 
 
 @contextmanager
-def background(log: Path, *command: str | Path, **env: str) -> Iterator[subprocess.Popen[bytes]]:
-    with log.open("w") as output, subprocess.Popen(command, env=ENV | env, stdout=output, stderr=output) as process:
+def background(
+    log: Path, *command: str | Path, **env: str
+) -> Iterator[subprocess.Popen[bytes]]:
+    with (
+        log.open("w") as output,
+        subprocess.Popen(
+            command, env=ENV | env, stdout=output, stderr=output
+        ) as process,
+    ):
         try:
             yield process
         except Exception:
@@ -46,7 +63,9 @@ def background(log: Path, *command: str | Path, **env: str) -> Iterator[subproce
             process.kill()
 
 
-def wait_until(condition: Callable[[], object], process: subprocess.Popen[bytes]) -> None:
+def wait_until(
+    condition: Callable[[], object], process: subprocess.Popen[bytes]
+) -> None:
     deadline = time.monotonic() + PATIENCE
     while not condition():
         assert process.poll() is None, f"{process.args!r} has exited"
@@ -55,7 +74,9 @@ def wait_until(condition: Callable[[], object], process: subprocess.Popen[bytes]
 
 
 def start_loopback() -> None:
-    assert not run("ip", "link", "show", "up"), "this test needs a new network namespace: use tests/system/chart/run"
+    assert not run("ip", "link", "show", "up"), (
+        "this test needs a new network namespace: use tests/system/chart/run"
+    )
     run("ip", "link", "set", "lo", "up")
 
 
@@ -68,7 +89,17 @@ def parse(manifests: str) -> list[Object]:
 
 
 def render(values: Object, chart: Path = CHART) -> list[Object]:
-    return parse(run("helm", "template", "razz", chart, "--values", "-", stdin=json.dumps(MINIMAL | values)))
+    return parse(
+        run(
+            "helm",
+            "template",
+            "razz",
+            chart,
+            "--values",
+            "-",
+            stdin=json.dumps(MINIMAL | values),
+        )
+    )
 
 
 def pod_templates(objects: list[Object]) -> dict[str, Object]:

@@ -1,12 +1,10 @@
-# Turns on every feature, for deploy/check and tests/system/chart.
+# Turns on every feature except `hold`, which excludes the dealers. It is for deploy/check and tests/system/chart.
 image:
   repository: registry.example/razz-dealer
   digest: sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
   pullPolicy: Always
   pullSecrets: [{name: registry}]
-database: {host: "db1,[2001:db8::2]:5433", sslmode: verify-ca}
-voidDealtBefore: "2025-01-31T19:30:00Z"
-stopPlay: restore-20250131
+database: {host: "db1,[2001:db8::2]:5433", sslmode: verify-ca, oldCa: razz-old-ca}
 logKey: razz-log-key
 webhooks: {books: razz-webhook-books, fraud_desk: razz-webhook-fraud}
 access: {tokenKeys: razz-token-keys, clientCa: razz-clients, probeCertificate: razz-probe}

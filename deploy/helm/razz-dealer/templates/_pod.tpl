@@ -1,5 +1,5 @@
 {{/* What the dealers and all jobs have in common. Each template takes a map with the `root` and the `component`:
-dealer, restore, migrate or audit. */}}
+dealer, migrate or audit. */}}
 
 {{/* The values for a component. Those under `migrate` or `audit` replace the general ones of the same name. */}}
 {{- define "razz.podValues" -}}

@@ -103,6 +103,8 @@ spec:
             - name: RAZZ_TLOG_KEY_FILE
               value: /log/log.key
             {{- end }}
+            - name: RAZZ_WITNESS_FILE
+              value: /witness/witness
             {{- include "razz.resourceAttributes" . | nindent 12 }}
             - name: RAZZ_LISTEN
               value: "{{ $host }}:50051"
@@ -187,6 +189,7 @@ spec:
             tcpSocket: {port: grpc}
             {{- include "razz.override" (list (dict "periodSeconds" 2 "failureThreshold" 60)
                 .Values.startupProbe) | nindent 12 }}
+          # A held or starting dealer passes this probe and the one above, so `kubectl exec` can run `recover` in it.
           # Kubernetes itself can ask for health over gRPC only without TLS.
           livenessProbe:
             {{- if .Values.access.probeCertificate }}
@@ -208,6 +211,10 @@ spec:
           {{- end }}
           volumeMounts:
             {{- include "razz.volumeMounts" $pod | trim | nindent 12 }}
+            - {name: witness, mountPath: /witness}
+            {{- if .Values.database.oldCa }}
+            - {name: old-database, mountPath: /old-database, readOnly: true}
+            {{- end }}
             {{- if .Values.logKey }}
             - {name: log, mountPath: /log, readOnly: true}
             {{- end }}
@@ -234,6 +241,15 @@ spec:
         {{- end }}
       volumes:
         {{- include "razz.volumes" $pod | trim | nindent 8 }}
+        # The witness outlives a restart of the container. On a disk, it would stop the cluster autoscaler from evicting
+        # the pod.
+        - name: witness
+          emptyDir: {medium: Memory, sizeLimit: 1Mi}
+        {{- with .Values.database.oldCa }}
+        # Pods must still start when the old database and its secret have been deleted.
+        - name: old-database
+          secret: {secretName: {{ quote . }}, optional: true, items: [{key: ca.crt, path: ca.crt}]}
+        {{- end }}
         {{- with .Values.logKey }}
         - name: log-secret
           secret: {secretName: {{ . }}, items: [{key: log.key, path: log.key}]}

@@ -3,13 +3,30 @@
 {{- if ne (toString .Values.finishUpgrade) "false" }}
 {{- $_ := set $hooks "finish" "post-upgrade" }}
 {{- end }}
-{{- /* The stop needs a finished upgrade. But a stopPlay that stays in the values must not finish a later rolling
-upgrade while its old dealers still serve. */}}
-{{- $finishFirst := and .Values.stopPlay (not .Values.replicas) (hasKey $hooks "finish") }}
-{{- $pod := dict "root" . "component" "migrate" "login" .Values.database.ownerLogin }}
+{{- /* `--reuse-values` brings the empty defaults of these values from an older chart. */}}
+{{- range $name := list "voidDealtBefore" "stopPlay" "restoreTokenKeys" }}
+{{- if get $.Values $name }}
+{{- fail (print $name ": this value no longer exists. Remove it, or set it to \"\". A restore now uses hold=true "
+    "and `razz-dealer recover --resume`: see docs/operate/restore.md#on-kubernetes") }}
+{{- end }}
+{{- end }}
+{{- /* After a restore, a job holds the room. The upgrade is finished first, because old dealers ignore a hold. */}}
+{{- if .Values.hold }}
+{{- if .Values.replicas }}
+{{- fail (print "hold: it needs replicas=0, because it would stop a room that is serving. If the restored database is "
+    "already held, set hold=false to start the dealers. See docs/operate/restore.md#on-kubernetes") }}
+{{- end }}
+{{- $hooks = dict "migrate" $hooks.migrate "hold" $hooks.migrate }}
+{{- end }}
 {{- range $job, $hook := $hooks }}
 {{- with $ }}
+{{- $isHold := eq $job "hold" }}
+{{- $login := $isHold | ternary .Values.database.login .Values.database.ownerLogin }}
+{{- $pod := dict "root" . "component" "migrate" "login" $login "asDealer" $isHold }}
 {{- $annotations := dict "helm.sh/hook" $hook "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- if $isHold }}
+{{- $_ := set $annotations "helm.sh/hook-weight" "1" }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -33,12 +50,21 @@ spec:
       containers:
         - name: migrate
           {{- include "razz.container" $pod | nindent 10 }}
-          args: [migrate{{ if or $finishFirst (eq $job "finish") }}, --finish{{ end }}]
+          {{- if $isHold }}
+          args: [recover, --hold]
+          {{- else }}
+          args: [migrate{{ if or .Values.hold (eq $job "finish") }}, --finish{{ end }}]
+          {{- end }}
           {{- with .Values.extraEnvFrom }}
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
           env:
             {{- include "razz.env" $pod | nindent 12 }}
+            {{- range $name, $value := .Values.settings }}
+            {{- if and $isHold (hasPrefix "RAZZ_DATABASE_" $name) }}
+            - {name: {{ $name }}, value: {{ quote $value }}}
+            {{- end }}
+            {{- end }}
             {{- if eq $job "finish" }}
             # `helm --wait` does not wait for terminating pods. The grace period also covers those that the database
             # cannot see. This is a variable because the image of an earlier release would refuse the option.
