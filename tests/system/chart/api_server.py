@@ -13,18 +13,7 @@ from http.client import HTTPSConnection
 from pathlib import Path
 
 import support
-from support import (
-    CHART,
-    MINIMAL,
-    PATIENCE,
-    Object,
-    background,
-    parse,
-    pod_templates,
-    render,
-    run,
-    wait_until,
-)
+from support import CHART, MINIMAL, PATIENCE, Object, background, parse, pod_templates, render, run, wait_until
 
 LAST_RELEASE = Path("tests/compat/releases.txt").read_text().splitlines()[-1].split()[0]
 # The kinds of the Prometheus operator and cert-manager are not installed.
@@ -41,23 +30,12 @@ class Cluster:
         self.folder = folder
         self.ca = folder / "apiserver.crt"
 
-    def call(
-        self, method: str, path: str, body: Object | None = None
-    ) -> tuple[int, str]:
+    def call(self, method: str, path: str, body: Object | None = None) -> tuple[int, str]:
         context = ssl.create_default_context(cafile=self.ca)
-        connection = HTTPSConnection(
-            "127.0.0.1", 6443, timeout=PATIENCE, context=context
-        )
-        kind = (
-            "application/merge-patch+json" if method == "PATCH" else "application/json"
-        )
+        connection = HTTPSConnection("127.0.0.1", 6443, timeout=PATIENCE, context=context)
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": kind}
-        connection.request(
-            method,
-            f"{path}?fieldValidation=Strict",
-            json.dumps(body) if body else None,
-            headers,
-        )
+        connection.request(method, f"{path}?fieldValidation=Strict", json.dumps(body) if body else None, headers)
         response = connection.getresponse()
         return response.status, response.read().decode()
 
@@ -74,21 +52,11 @@ class Cluster:
 
     def create_namespace(self, name: str) -> None:
         labels = {"pod-security.kubernetes.io/enforce": "restricted"}
-        self.expect(
-            "POST", "/api/v1/namespaces", {"metadata": {"name": name, "labels": labels}}
-        )
-        self.expect(
-            "POST",
-            f"/api/v1/namespaces/{name}/serviceaccounts",
-            {"metadata": {"name": "default"}},
-        )
+        self.expect("POST", "/api/v1/namespaces", {"metadata": {"name": name, "labels": labels}})
+        self.expect("POST", f"/api/v1/namespaces/{name}/serviceaccounts", {"metadata": {"name": "default"}})
 
-    def create_pod(
-        self, namespace: str, name: str, template: Object
-    ) -> tuple[int, str]:
-        pod = template | {
-            "metadata": template["metadata"] | {"generateName": f"{name}-"}
-        }
+    def create_pod(self, namespace: str, name: str, template: Object) -> tuple[int, str]:
+        pod = template | {"metadata": template["metadata"] | {"generateName": f"{name}-"}}
         return self.call("POST", f"/api/v1/namespaces/{namespace}/pods", pod)
 
     def admit(self, namespace: str, objects: list[Object]) -> list[str]:
@@ -99,135 +67,66 @@ class Cluster:
         return list(templates)
 
     def complete_jobs(self, namespace: str) -> list[str]:
-        path, now = (
-            f"/apis/batch/v1/namespaces/{namespace}/jobs",
-            time.strftime("%FT%TZ", time.gmtime()),
-        )
-        jobs = [
-            job | {"kind": "Job"}
-            for job in self.expect("GET", path)["items"]
-            if not job["status"]
-        ]
-        conditions = [
-            {"type": kind, "status": "True"}
-            for kind in ("SuccessCriteriaMet", "Complete")
-        ]
-        status = {
-            "startTime": now,
-            "completionTime": now,
-            "succeeded": 1,
-            "conditions": conditions,
-        }
+        path, now = f"/apis/batch/v1/namespaces/{namespace}/jobs", time.strftime("%FT%TZ", time.gmtime())
+        jobs = [job | {"kind": "Job"} for job in self.expect("GET", path)["items"] if not job["status"]]
+        conditions = [{"type": kind, "status": "True"} for kind in ("SuccessCriteriaMet", "Complete")]
+        status = {"startTime": now, "completionTime": now, "succeeded": 1, "conditions": conditions}
         names = self.admit(namespace, jobs)
         for name in names:
             self.expect("PATCH", f"{path}/{name}/status", {"status": status})
         return names
 
-    def deploy(
-        self, namespace: str, chart: Path, values: Object, *options: str
-    ) -> list[str]:
+    def deploy(self, namespace: str, chart: Path, values: Object, *options: str) -> list[str]:
         """Installs or upgrades the release, and returns the names of the templates whose pods were admitted."""
         file, log, admitted = self.folder / "values.json", self.folder / "helm.log", []
         file.write_text(json.dumps(values))
-        server = [
-            "--kube-apiserver=https://127.0.0.1:6443",
-            f"--kube-ca-file={self.ca}",
-            f"--kube-token={TOKEN}",
-        ]
+        server = ["--kube-apiserver=https://127.0.0.1:6443", f"--kube-ca-file={self.ca}", f"--kube-token={TOKEN}"]
         helm, home = ["helm", *server, "--namespace", namespace], str(self.folder)
-        with background(
-            log,
-            *helm,
-            "upgrade",
-            "--install",
-            "razz",
-            chart,
-            "-f",
-            file,
-            *options,
-            HOME=home,
-        ) as process:
+        with background(log, *helm, "upgrade", "--install", "razz", chart, "-f", file, *options, HOME=home) as process:
             while process.poll() is None:
                 admitted += self.complete_jobs(namespace)
                 time.sleep(0.3)
             assert process.returncode == 0 and "Warning" not in log.read_text()
-        return admitted + self.admit(
-            namespace, parse(run(*helm, "get", "manifest", "razz", HOME=home))
-        )
+        return admitted + self.admit(namespace, parse(run(*helm, "get", "manifest", "razz", HOME=home)))
 
 
 def check_installation(cluster: Cluster) -> None:
     named = {"metadata": {"name": "poker"}}
-    cluster.expect(
-        "POST", "/apis/scheduling.k8s.io/v1/priorityclasses", named | {"value": 1}
-    )
-    cluster.expect(
-        "POST", "/apis/node.k8s.io/v1/runtimeclasses", named | {"handler": "runc"}
-    )
+    cluster.expect("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", named | {"value": 1})
+    cluster.expect("POST", "/apis/node.k8s.io/v1/runtimeclasses", named | {"handler": "runc"})
     everything = support.all_values() | NO_OPERATORS
-    ipv6 = {
-        "service": {"ipFamilies": ["IPv6"]},
-        "access": {"trustCallers": True},
-        "database": {"sslmode": "disable"},
-    }
-    cases = [
-        ("minimal", MINIMAL, ["IPv4"]),
-        ("ipv6", MINIMAL | ipv6, ["IPv6"]),
-        ("all", everything, ["IPv4", "IPv6"]),
-    ]
+    ipv6 = {"service": {"ipFamilies": ["IPv6"]}, "access": {"trustCallers": True}, "database": {"sslmode": "disable"}}
+    cases = [("minimal", MINIMAL, ["IPv4"]), ("ipv6", MINIMAL | ipv6, ["IPv6"]), ("all", everything, ["IPv4", "IPv6"])]
     cases.append(("hold", everything | {"hold": True, "replicas": 0}, ["IPv4", "IPv6"]))
     for namespace, values, families in cases:
         cluster.create_namespace(namespace)
         cluster.deploy(namespace, CHART, values)
         admitted = cluster.deploy(namespace, CHART, values)
         assert sorted(admitted) == sorted(pod_templates(render(values))), admitted
-        for service in cluster.expect(
-            "GET", f"/api/v1/namespaces/{namespace}/services"
-        )["items"]:
+        for service in cluster.expect("GET", f"/api/v1/namespaces/{namespace}/services")["items"]:
             assert service["spec"]["ipFamilies"] == families, service
         print(f"ok: {namespace}: admitted the pods of {', '.join(admitted)}")
     for violation in VIOLATIONS:
-        for name, template in pod_templates(
-            render(everything | {"serviceAccount": {}} | violation)
-        ).items():
+        for name, template in pod_templates(render(everything | {"serviceAccount": {}} | violation)).items():
             status, text = cluster.create_pod("all", name, template)
-            assert status == 403 and "violates PodSecurity" in text, (
-                name,
-                violation,
-                text,
-            )
+            assert status == 403 and "violates PodSecurity" in text, (name, violation, text)
         print(f"ok: every pod is refused with {violation}")
 
 
 def check_upgrade(cluster: Cluster, release: str) -> None:
     archive, namespace = cluster.folder / "release.tar", f"from-{release}"
-    run(
-        "git",
-        "archive",
-        "--output",
-        archive,
-        "--prefix",
-        f"{release}/",
-        release,
-        "deploy",
-    )
+    run("git", "archive", "--output", archive, "--prefix", f"{release}/", release, "deploy")
     run("tar", "-xf", archive, "-C", cluster.folder)
     old = cluster.folder / release / "deploy/helm/razz-dealer"
     # The chart refuses these values of a restore, as values.py checks. Their empty defaults must still pass.
     removed = ("stopPlay", "voidDealtBefore")
-    kept = {
-        name: value
-        for name, value in support.all_values(old).items()
-        if name not in removed
-    }
+    kept = {name: value for name, value in support.all_values(old).items() if name not in removed}
     render(kept)
     values = kept | NO_OPERATORS
     cluster.create_namespace(namespace)
     cluster.deploy(namespace, old, values)
     reused = cluster.deploy(namespace, CHART, {}, "--reuse-values")
-    assert "razz-finish" in reused and reused == cluster.deploy(
-        namespace, CHART, values
-    ), reused
+    assert "razz-finish" in reused and reused == cluster.deploy(namespace, CHART, values), reused
     print(f"ok: upgraded from {release} with --reuse-values, and with its values file")
 
 
@@ -235,11 +134,7 @@ def main(folder: Path) -> None:
     key, etcd = folder / "accounts.key", "http://127.0.0.1:2379"
     run("openssl", "genrsa", "-out", key, "2048")
     (folder / "tokens.csv").write_text(f"{TOKEN},admin,admin,system:masters\n")
-    etcd_options = [
-        f"--data-dir={folder}/etcd",
-        f"--listen-client-urls={etcd}",
-        f"--advertise-client-urls={etcd}",
-    ]
+    etcd_options = [f"--data-dir={folder}/etcd", f"--listen-client-urls={etcd}", f"--advertise-client-urls={etcd}"]
     options = [
         f"--etcd-servers={etcd}",
         "--bind-address=127.0.0.1",

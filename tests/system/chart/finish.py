@@ -7,34 +7,19 @@ import os
 import time
 
 from node import Node, start_node
-from support import (
-    BINARY,
-    FREE_PORTS,
-    PATIENCE,
-    background,
-    pod_templates,
-    render,
-    run,
-    wait_until,
-)
+from support import BINARY, FREE_PORTS, PATIENCE, background, pod_templates, render, run, wait_until
 
 REOPEN = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN 1"
 WAIT = "RAZZ_WAIT_FOR_OLD_DEALERS"
 
 
 def is_finished(node: Node) -> bool:
-    return (
-        node.sql("SELECT razz_oldest_dealer() = max(version) FROM _sqlx_migrations")
-        == "t"
-    )
+    return node.sql("SELECT razz_oldest_dealer() = max(version) FROM _sqlx_migrations") == "t"
 
 
 def main(node: Node) -> None:
     values = {"database": {"host": node.address, "sslmode": "disable"}}
-    new, old = (
-        pod_templates(render(values | {"image": {"repository": "razz", "tag": tag}}))
-        for tag in "21"
-    )
+    new, old = (pod_templates(render(values | {"image": {"repository": "razz", "tag": tag}})) for tag in "21")
     node.run_job(new["razz-migrate"])
     finish, finish_env = node.prepare(new["razz-finish"])
     assert int(finish_env[WAIT]) > new["razz"]["spec"]["terminationGracePeriodSeconds"]
@@ -44,18 +29,9 @@ def main(node: Node) -> None:
     serve, new_env = node.prepare(new["razz"])
     old_serve = [os.environ.get("RAZZ_RELEASED_DEALER", BINARY), *serve[1:]]
     old_env = node.prepare(old["razz"])[1] | FREE_PORTS
-    released_env = {
-        name: value for name, value in old_env.items() if name != "PGAPPNAME"
-    }
-    node.sql(
-        "CREATE ROLE auditor LOGIN; GRANT SELECT ON ALL TABLES IN SCHEMA public TO auditor"
-    )
-    audit = [
-        node.psql[0],
-        f"postgres://auditor@{node.address}/razz",
-        "--command",
-        "SELECT pg_sleep(100000)",
-    ]
+    released_env = {name: value for name, value in old_env.items() if name != "PGAPPNAME"}
+    node.sql("CREATE ROLE auditor LOGIN; GRANT SELECT ON ALL TABLES IN SCHEMA public TO auditor")
+    audit = [node.psql[0], f"postgres://auditor@{node.address}/razz", "--command", "SELECT pg_sleep(100000)"]
     with (
         background(node.folder / "auditor.log", *audit, PGAPPNAME="razz-dealer"),
         node.serve("new", serve, new_env | FREE_PORTS),
@@ -64,19 +40,10 @@ def main(node: Node) -> None:
             node.sql(REOPEN)
             with node.serve("old", old_serve, env) as dealer:
                 # Without the variable, it finishes at once, as in the releases.
-                run(
-                    *finish,
-                    **{
-                        name: value
-                        for name, value in finish_env.items()
-                        if name != WAIT
-                    },
-                )
+                run(*finish, **{name: value for name, value in finish_env.items() if name != WAIT})
                 assert is_finished(node)
                 node.sql(REOPEN)
-                with background(
-                    node.folder / "finish.log", *finish, **finish_env | {WAIT: "1"}
-                ) as job:
+                with background(node.folder / "finish.log", *finish, **finish_env | {WAIT: "1"}) as job:
                     wait_until(lambda: "(role dealer)" in node.read("finish.log"), job)
                     time.sleep(2)
                     assert job.poll() is None and not is_finished(node)

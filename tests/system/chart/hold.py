@@ -7,17 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 from node import Node, start_node
-from support import (
-    BINARY,
-    FREE_PORTS,
-    Object,
-    attempt,
-    background,
-    pod_templates,
-    render,
-    run,
-    wait_until,
-)
+from support import BINARY, FREE_PORTS, Object, attempt, background, pod_templates, render, run, wait_until
 
 DEPOSIT = '{"call": "Deposit", "playerId": "zoe", "amount": 5, "requestId": "bank-1"}'
 
@@ -39,31 +29,14 @@ class Pod:
 
     def execute(self, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
         address = re.findall(r"(?:serving|held) address=(\S+)", self.log())[0]
-        return attempt(
-            BINARY, *words, stdin=stdin, **self.env | {"RAZZ_LISTEN": address}
-        )
+        return attempt(BINARY, *words, stdin=stdin, **self.env | {"RAZZ_LISTEN": address})
 
     def passes(self, probe: str) -> bool:
-        return (
-            self.execute(
-                *self.template["spec"]["containers"][0][probe]["exec"]["command"][1:]
-            ).returncode
-            == 0
-        )
+        return self.execute(*self.template["spec"]["containers"][0][probe]["exec"]["command"][1:]).returncode == 0
 
     def play(self) -> None:
         address = re.findall(r"serving address=(\S+)", self.log())[0]
-        run(
-            BINARY,
-            "load",
-            "--connect",
-            address,
-            "--tables",
-            "1",
-            "--hands",
-            "1",
-            "--allow-live-room",
-        )
+        run(BINARY, "load", "--connect", address, "--tables", "1", "--hands", "1", "--allow-live-room")
 
     @contextmanager
     def serving(self) -> Iterator[subprocess.Popen[bytes]]:
@@ -74,12 +47,8 @@ class Pod:
 
     @contextmanager
     def held(self, cause: str) -> Iterator[subprocess.Popen[bytes]]:
-        with background(
-            self.node.folder / f"{self.name}.log", *self.command, **self.env
-        ) as dealer:
-            wait_until(
-                lambda: re.search("(serving|held) address=.*\n", self.log()), dealer
-            )
+        with background(self.node.folder / f"{self.name}.log", *self.command, **self.env) as dealer:
+            wait_until(lambda: re.search("(serving|held) address=.*\n", self.log()), dealer)
             assert f'cause="{cause}"' in self.log()
             assert self.passes("livenessProbe") and not self.passes("readinessProbe")
             yield dealer
@@ -87,11 +56,7 @@ class Pod:
 
 def chart_values(node: Node, host: str) -> Object:
     node.secrets["log"] = {"log.key": node.read("log.key")}
-    return {
-        "database": {"host": host, "sslmode": "disable"},
-        "access": {"trustCallers": True},
-        "logKey": "log",
-    }
+    return {"database": {"host": host, "sslmode": "disable"}, "access": {"trustCallers": True}, "logKey": "log"}
 
 
 def check_honest_events(node: Node) -> None:
@@ -100,17 +65,9 @@ def check_honest_events(node: Node) -> None:
     url = run("tests/postgres", "standby", standby, node.folder)
     try:
         values = chart_values(node, f"{node.address},{url.split('@')[1].split('/')[0]}")
-        old, new = (
-            pod_templates(
-                render(values | {"image": {"repository": "razz", "tag": tag}})
-            )
-            for tag in "12"
-        )
+        old, new = (pod_templates(render(values | {"image": {"repository": "razz", "tag": tag}})) for tag in "12")
         node.run_job(old["razz-migrate"])
-        first, second, third = (
-            Pod(node, "first", old["razz"]),
-            *(Pod(node, name, new["razz"]) for name in "23"),
-        )
+        first, second, third = Pod(node, "first", old["razz"]), *(Pod(node, name, new["razz"]) for name in "23")
         run(BINARY, "tlog", "start", **first.env)
 
         with first.serving():
@@ -132,18 +89,13 @@ def check_honest_events(node: Node) -> None:
             second.play()
     finally:
         run("tests/postgres", "stop", standby)
-    print(
-        "ok: an installation, an upgrade, a rollout, restarts and a failover cause no hold"
-    )
+    print("ok: an installation, an upgrade, a rollout, restarts and a failover cause no hold")
 
 
 def check_witness(node: Node) -> None:
     pods = pod_templates(render(chart_values(node, node.address)))
     node.run_job(pods["razz-migrate"])
-    pod, administer = (
-        Pod(node, "dealer", pods["razz"]),
-        [*node.psql[:-1], f"postgres://admin@{node.address}/postgres"],
-    )
+    pod, administer = Pod(node, "dealer", pods["razz"]), [*node.psql[:-1], f"postgres://admin@{node.address}/postgres"]
     run(BINARY, "tlog", "start", **pod.env)
     with pod.serving():
         pod.play()
@@ -151,10 +103,7 @@ def check_witness(node: Node) -> None:
     with pod.serving():
         pod.play()
 
-    run(
-        *administer,
-        stdin="DROP DATABASE razz (FORCE); ALTER DATABASE backup RENAME TO razz",
-    )
+    run(*administer, stdin="DROP DATABASE razz (FORCE); ALTER DATABASE backup RENAME TO razz")
 
     # A new pod can only suspect the copy, but the restarted container has proof.
     with Pod(node, "new", pods["razz"]).held("copy"):
@@ -168,16 +117,8 @@ def check_witness(node: Node) -> None:
 def check_hold_value(node: Node) -> None:
     """Nothing else gives the pods a reason to hold this database."""
     values = chart_values(node, node.address)
-    hooks, pods = (
-        pod_templates(render(values | more))
-        for more in ({"hold": True, "replicas": 0}, {})
-    )
-    for job in (
-        hooks["razz-migrate"],
-        hooks["razz-hold"],
-        hooks["razz-hold"],
-        pods["razz-migrate"],
-    ):
+    hooks, pods = (pod_templates(render(values | more)) for more in ({"hold": True, "replicas": 0}, {}))
+    for job in (hooks["razz-migrate"], hooks["razz-hold"], hooks["razz-hold"], pods["razz-migrate"]):
         node.run_job(job)
     first, second = (Pod(node, name, pods["razz"]) for name in ("first", "second"))
 
@@ -192,20 +133,11 @@ def check_hold_value(node: Node) -> None:
     node.run_job(pods["razz-migrate"])
     with Pod(node, "later", pods["razz"]).serving():
         pass
-    print(
-        "ok: `hold` holds new pods, they become ready after `recover --resume`, and a later upgrade holds nothing"
-    )
+    print("ok: `hold` holds new pods, they become ready after `recover --resume`, and a later upgrade holds nothing")
 
 
 for checks in ([check_honest_events], [check_witness, check_hold_value]):
     with start_node() as started:
-        run(
-            BINARY,
-            "tlog",
-            "new-key",
-            started.folder / "log.key",
-            "--name",
-            "poker.example/razz/1",
-        )
+        run(BINARY, "tlog", "new-key", started.folder / "log.key", "--name", "poker.example/razz/1")
         for check in checks:
             check(started)

@@ -25,17 +25,8 @@ FREE_PORTS = {"RAZZ_LISTEN": "127.0.0.1:0", "RAZZ_METRICS_LISTEN": "127.0.0.1:0"
 PATIENCE = 300
 
 
-def attempt(
-    *command: str | Path, stdin: str = "", **env: str
-) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        command,
-        input=stdin,
-        env=ENV | env,
-        text=True,
-        capture_output=True,
-        timeout=PATIENCE,
-    )
+def attempt(*command: str | Path, stdin: str = "", **env: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(command, input=stdin, env=ENV | env, text=True, capture_output=True, timeout=PATIENCE)
 
 
 def run(*command: str | Path, stdin: str = "", **env: str) -> str:
@@ -45,15 +36,8 @@ def run(*command: str | Path, stdin: str = "", **env: str) -> str:
 
 
 @contextmanager
-def background(
-    log: Path, *command: str | Path, **env: str
-) -> Iterator[subprocess.Popen[bytes]]:
-    with (
-        log.open("w") as output,
-        subprocess.Popen(
-            command, env=ENV | env, stdout=output, stderr=output
-        ) as process,
-    ):
+def background(log: Path, *command: str | Path, **env: str) -> Iterator[subprocess.Popen[bytes]]:
+    with log.open("w") as output, subprocess.Popen(command, env=ENV | env, stdout=output, stderr=output) as process:
         try:
             yield process
         except Exception:
@@ -63,9 +47,7 @@ def background(
             process.kill()
 
 
-def wait_until(
-    condition: Callable[[], object], process: subprocess.Popen[bytes]
-) -> None:
+def wait_until(condition: Callable[[], object], process: subprocess.Popen[bytes]) -> None:
     deadline = time.monotonic() + PATIENCE
     while not condition():
         assert process.poll() is None, f"{process.args!r} has exited"
@@ -74,9 +56,7 @@ def wait_until(
 
 
 def start_loopback() -> None:
-    assert not run("ip", "link", "show", "up"), (
-        "this test needs a new network namespace: use tests/system/chart/run"
-    )
+    assert not run("ip", "link", "show", "up"), "this test needs a new network namespace: use tests/system/chart/run"
     run("ip", "link", "set", "lo", "up")
 
 
@@ -89,17 +69,7 @@ def parse(manifests: str) -> list[Object]:
 
 
 def render(values: Object, chart: Path = CHART) -> list[Object]:
-    return parse(
-        run(
-            "helm",
-            "template",
-            "razz",
-            chart,
-            "--values",
-            "-",
-            stdin=json.dumps(MINIMAL | values),
-        )
-    )
+    return parse(run("helm", "template", "razz", chart, "--values", "-", stdin=json.dumps(MINIMAL | values)))
 
 
 def pod_templates(objects: list[Object]) -> dict[str, Object]:

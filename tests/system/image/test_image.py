@@ -12,19 +12,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import yaml
-from images import (
-    BASE,
-    CLONE,
-    ROOT,
-    SCRATCH,
-    TIMEOUT,
-    CommandError,
-    Container,
-    build,
-    make_base,
-    make_clone,
-    run,
-)
+from images import BASE, CLONE, ROOT, SCRATCH, TIMEOUT, CommandError, Container, build, make_base, make_clone, run
 
 SERVICES = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text())["services"]
 
@@ -42,13 +30,9 @@ def image(target: str) -> str:
 
 def environment(service: str) -> dict[str, str]:
     """The variables of a service, filled in from .env. The test has no collector."""
-    values = dict(
-        line.split("=", 1) for line in (CLONE / "deploy/.env").read_text().splitlines()
-    )
+    values = dict(line.split("=", 1) for line in (CLONE / "deploy/.env").read_text().splitlines())
     return {
-        name: values[name]
-        if value is None
-        else re.sub(r"\$\{(\w+).*?\}", lambda match: values[match[1]], str(value))
+        name: values[name] if value is None else re.sub(r"\$\{(\w+).*?\}", lambda match: values[match[1]], str(value))
         for name, value in SERVICES[service].get("environment", {}).items()
         if not name.startswith("OTEL_")
     }
@@ -67,44 +51,26 @@ def wait_for(command: list[str], text: str, process: subprocess.Popen[bytes]) ->
     """Polls while the process runs, until the command succeeds and prints this text."""
     deadline = time.monotonic() + TIMEOUT
     while True:
-        result = subprocess.run(
-            command, capture_output=True, text=True, timeout=TIMEOUT
-        )
+        result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
         if result.returncode == 0 and text in result.stdout:
             return
-        assert (
-            result.returncode != 2
-            and process.poll() is None
-            and time.monotonic() < deadline
-        ), result
+        assert result.returncode != 2 and process.poll() is None and time.monotonic() < deadline, result
         time.sleep(0.5)
 
 
 class Image(unittest.TestCase):
-    def play(
-        self, container: Container, user: int, settings: dict[str, str], *login: str
-    ) -> None:
+    def play(self, container: Container, user: int, settings: dict[str, str], *login: str) -> None:
         """Runs the image's default command until bots have finished a hand, then stops it and audits the database."""
         with running(container.entrypoint(**settings)) as dealer:
             wait_for(container.entrypoint("health", **settings), "", dealer)
-            self.assertIn(
-                "Uid:" + f"\t{user}" * 4, Path(f"/proc/{dealer.pid}/status").read_text()
-            )
+            self.assertIn("Uid:" + f"\t{user}" * 4, Path(f"/proc/{dealer.pid}/status").read_text())
             if check := container.config.get("Healthcheck"):
                 wait_for(container.command(*check["Test"][1:], **settings), "", dealer)
-            with running(
-                container.entrypoint("bots", "--players=2", "--pace=0.05", *login)
-            ) as bots:
+            with running(container.entrypoint("bots", "--players=2", "--pace=0.05", *login)) as bots:
                 wait_for(container.entrypoint("hands", *login), " settled ", bots)
             dealer.terminate()
             self.assertEqual(dealer.wait(TIMEOUT), 0)
-        run(
-            *container.command(
-                "razz-dealer",
-                "reconcile",
-                **{"RAZZ_DATABASE": "razz-dealer.db", **settings},
-            )
-        )
+        run(*container.command("razz-dealer", "reconcile", **{"RAZZ_DATABASE": "razz-dealer.db", **settings}))
 
     def test_plays_a_hand_with_the_defaults(self) -> None:
         self.play(Container(image("dealer"), ["data:/data"]), 10001, {})
@@ -116,9 +82,7 @@ class Image(unittest.TestCase):
         owned = run("find", root, "!", "-uid", "0", "-printf", "%P\n")
         self.assertCountEqual(owned.split("\n"), ["data", "keys", "tokens"])
         self.assertEqual((root / "tmp").stat().st_mode & 0o7777, 0o1777)
-        self.assertCountEqual(
-            [path.name for path in root.glob("**/bin/*")], ["install", "razz-dealer"]
-        )
+        self.assertCountEqual([path.name for path in root.glob("**/bin/*")], ["install", "razz-dealer"])
         for pattern in (
             "etc/ssl/certs/ca-certificates.crt",
             "usr/share/licenses/razz-dealer/LICENSE-MIT",
@@ -136,28 +100,18 @@ class Image(unittest.TestCase):
         main = CLONE / "src/main.rs"
         self.addCleanup(main.write_text, main.read_text())
         main.write_text(main.read_text() + 'compile_error!("planted");\n')
-        with self.assertRaisesRegex(
-            CommandError, "the cache has a previous binary\ncompile_error"
-        ):
+        with self.assertRaisesRegex(CommandError, "the cache has a previous binary\ncompile_error"):
             build("broken")
         for folder in SCRATCH.glob("buildah-cache*"):
             shutil.rmtree(folder)
-        with self.assertRaisesRegex(
-            CommandError, "(?<!previous binary\n)compile_error"
-        ):
+        with self.assertRaisesRegex(CommandError, "(?<!previous binary\n)compile_error"):
             build("broken")
 
     def test_build_arguments(self) -> None:
         arguments = f"RUST_IMAGE={BASE} RUNTIME_IMAGE={BASE} CARGO_PROFILE=quick USER_ID=1234 GROUP_ID=0 REVISION=abc"
-        tag = build(
-            "custom",
-            "--format=docker",
-            *(f"--build-arg={argument}" for argument in arguments.split()),
-        )
+        tag = build("custom", "--format=docker", *(f"--build-arg={argument}" for argument in arguments.split()))
         container = Container(tag, ["custom:/data"])
-        self.assertEqual(
-            container.config["Labels"]["org.opencontainers.image.revision"], "abc"
-        )
+        self.assertEqual(container.config["Labels"]["org.opencontainers.image.revision"], "abc")
         self.assertIn("Healthcheck", container.config)
         self.assertTrue((container.root / "lib").is_symlink())
         run(*container.command("/usr/local/bin/install", "--version"))
@@ -168,56 +122,33 @@ class Image(unittest.TestCase):
         server = run(ROOT / "tests/postgres", "start", SCRATCH / "postgres")
         self.addCleanup(run, ROOT / "tests/postgres", "stop", SCRATCH / "postgres")
         port = str(urlsplit(server).port)
-        inside = [
-            "env",
-            f"PGPORT={port}",
-            *(f"{name}={value}" for name, value in environment("postgres").items()),
-        ]
+        inside = ["env", f"PGPORT={port}", *(f"{name}={value}" for name, value in environment("postgres").items())]
         kind, *check = SERVICES["postgres"]["healthcheck"]["test"]
         if kind == "CMD-SHELL":
             check = ["sh", "-c", check[0].replace("$$", "$")]
         run("psql", server, "--command=CREATE DATABASE razz")
         with self.assertRaisesRegex(CommandError, 'role "dealer" does not exist'):
             run(*inside, *check)
-        run(
-            *inside,
-            "psql",
-            server,
-            "--set=ON_ERROR_STOP=1",
-            f"--file={CLONE}/deploy/roles.sql",
-        )
+        run(*inside, "psql", server, "--set=ON_ERROR_STOP=1", f"--file={CLONE}/deploy/roles.sql")
         run(*inside, *check)
         return port
 
     def test_services_of_compose(self) -> None:
         port = self.start_postgres()
         containers = {
-            name: Container(
-                image(SERVICES[name]["build"]["target"]),
-                SERVICES[name].get("volumes", []),
-            )
+            name: Container(image(SERVICES[name]["build"]["target"]), SERVICES[name].get("volumes", []))
             for name in ("keys", "migrate", "deck-key", "log-key", "dealer-1")
         }
         # These run again at every start.
         for name in ("keys", "migrate", "deck-key", "log-key") * 2:
             command = [word.replace("$$", "$") for word in SERVICES[name]["command"]]
-            run(
-                *containers[name].entrypoint(*command, PGPORT=port, **environment(name))
-            )
-        issue = re.findall(
-            r"'(razz-dealer tokens issue [^']*)'",
-            (ROOT / "docs/operate/containers.md").read_text(),
-        )[0]
+            run(*containers[name].entrypoint(*command, PGPORT=port, **environment(name)))
+        issue = re.findall(r"'(razz-dealer tokens issue [^']*)'", (ROOT / "docs/operate/containers.md").read_text())[0]
         run(*containers["keys"].entrypoint(f"umask 077; {issue} >/keys/lobby.token"))
         settings = {"PGPORT": port, **environment("dealer-1")}
-        self.play(
-            containers["dealer-1"], 10001, settings, "--token-file=/keys/lobby.token"
-        )
+        self.play(containers["dealer-1"], 10001, settings, "--token-file=/keys/lobby.token")
         self.assertEqual((SCRATCH / "volume-witness-1/witness").stat().st_uid, 10001)
-        self.assertIn(
-            "already started",
-            run(*containers["dealer-1"].entrypoint("tlog", "start", **settings)),
-        )
+        self.assertIn("already started", run(*containers["dealer-1"].entrypoint("tlog", "start", **settings)))
 
 
 if __name__ == "__main__":

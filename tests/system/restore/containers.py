@@ -39,35 +39,19 @@ def repeat_what_was_lost(terminal: Terminal, stolen: str) -> str:
     output = terminal.run(REPEAT)
 
     assert "till-3" in terminal.read("lost.jsonl")
-    assert (
-        "play is stopped" in output
-        and " voided\n" in output
-        and "\n0 voided" not in output
-    ), output
-    assert (
-        terminal.usual_dealer(stolen).rejection("WalletService/ListWallets")
-        == "NOT_AUTHENTICATED"
-    )
+    assert "play is stopped" in output and " voided\n" in output and "\n0 voided" not in output, output
+    assert terminal.usual_dealer(stolen).rejection("WalletService/ListWallets") == "NOT_AUTHENTICATED"
     return re.findall(r"(\S+)\+[0-9a-f]{8}\+", output)[-1]
 
 
-def resume_play(
-    terminal: Terminal, commands: str, operator: str, log_name: str
-) -> None:
+def resume_play(terminal: Terminal, commands: str, operator: str, log_name: str) -> None:
     dealer = terminal.usual_dealer(operator)
     assert dealer.is_stopped()
 
     terminal.run(commands)
 
     wait_for(lambda: not dealer.is_stopped())
-    wait_for(
-        lambda: (
-            log_name
-            in json.dumps(
-                dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")
-            )
-        )
-    )
+    wait_for(lambda: log_name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
 
 
 def check_new_log_key(terminal: Terminal, server: Node) -> None:
@@ -76,9 +60,7 @@ def check_new_log_key(terminal: Terminal, server: Node) -> None:
     signed = checkpoint(server)
 
     terminal.run("docker compose run --rm log-key")
-    assert (
-        checkpoint(server) == signed and (terminal.folder / "keys/log-2.key").exists()
-    )
+    assert checkpoint(server) == signed and (terminal.folder / "keys/log-2.key").exists()
     server.sql("UPDATE tlog_head SET checkpoint = NULL")
     terminal.run("rm keys/log-2.key && docker compose run --rm log-key")
     assert checkpoint(server) == ""
@@ -95,9 +77,7 @@ def check_rotation(terminal: Terminal) -> None:
         terminal.run(f"docker compose run --rm rotate deck && {STOP} && {UP}")
 
     assert old_key not in terminal.read("keys/razz.key")
-    terminal.run(
-        "docker compose run --rm dealer-1 reconcile --check-decks --require-all-decks"
-    )
+    terminal.run("docker compose run --rm dealer-1 reconcile --check-decks --require-all-decks")
 
 
 def check_missing_deck_key(terminal: Terminal) -> None:
@@ -106,10 +86,7 @@ def check_missing_deck_key(terminal: Terminal) -> None:
 
     refusal = terminal.run(f"{UP} 2>&1", exit_code=2)
 
-    assert (
-        "razz.key is missing" in refusal
-        and not (terminal.folder / "keys/razz.key").exists()
-    ), refusal
+    assert "razz.key is missing" in refusal and not (terminal.folder / "keys/razz.key").exists(), refusal
     terminal.run(block("keys new /keys/razz.key", KEYS_PAGE))
     terminal.run(UP)
 
@@ -119,9 +96,7 @@ def with_compose(server: Node) -> None:
     with Terminal(server) as terminal:
         install(terminal, server, NEWEST)
         shutil.copy(ROOT / "deploy/make-passwords", terminal.folder)
-        terminal.run(
-            "mkdir keys tokens && cp deck.key razz.key && cp tlog.key log-1.key && ./make-passwords"
-        )
+        terminal.run("mkdir keys tokens && cp deck.key razz.key && cp tlog.key log-1.key && ./make-passwords")
         terminal.run(put_keys_back)
         terminal.run("docker compose run --rm keys")
         stolen = terminal.issue("till-3", "cashier", key="tokens/tokens.pem")
@@ -151,9 +126,7 @@ def on_kubernetes(old: Node, new: Node) -> None:
         stolen = terminal.issue("till-3", "cashier")
         # This is what CloudNativePG would leave: a second server, with a CA of its own.
         administer(new, "DROP DATABASE razz; CREATE DATABASE razz OWNER owner")
-        terminal.run(
-            f"pg_restore --no-owner --no-acl --role owner --dbname {new.psql[-1]} razz.dump"
-        )
+        terminal.run(f"pg_restore --no-owner --no-acl --role owner --dbname {new.psql[-1]} razz.dump")
         secrets = old.secrets | {"razz-restored-app": old.secrets["razz-database-app"]}
         for name, server in (("razz-database", old), ("razz-restored", new)):
             run("tests/postgres", "tls", server.folder)
@@ -162,13 +135,8 @@ def on_kubernetes(old: Node, new: Node) -> None:
         secrets["log"] = {"log.key": terminal.read("tlog.key")}
         secrets["tokens"] = {"jwks.json": terminal.read("token-keys.json")}
         hosts = {"razz-database-rw": old.address, "razz-restored-rw": new.address}
-        (terminal.folder / "cluster.json").write_text(
-            json.dumps({"secrets": secrets, "hosts": hosts})
-        )
-        shutil.copy(
-            ROOT / "deploy/helm/razz-database/ci/all-values.yaml",
-            terminal.folder / "database.yaml",
-        )
+        (terminal.folder / "cluster.json").write_text(json.dumps({"secrets": secrets, "hosts": hosts}))
+        shutil.copy(ROOT / "deploy/helm/razz-database/ci/all-values.yaml", terminal.folder / "database.yaml")
         values = yaml.safe_dump(MINIMAL | {"logKey": "log", "httpJson": True})
         (terminal.folder / "dealers.yaml").write_text(values)
 
@@ -180,19 +148,10 @@ def on_kubernetes(old: Node, new: Node) -> None:
         log_name = repeat_what_was_lost(terminal, stolen)
 
         operator = terminal.read("operator.token")
-        resume_play(
-            terminal, f"unset -f razz-dealer\n{RESUME_PLAY}", operator, log_name
-        )
-        terminal.run(
-            "helm upgrade razz-dealer deploy/helm/razz-dealer --values dealers.yaml --wait"
-        )
-        assert (
-            "held address" not in terminal.read("usual.log")
-            and not terminal.usual_dealer(operator).is_stopped()
-        )
-    print(
-        "ok: a backup of 0.4.0 with the chart, whose later upgrade does not hold the room again"
-    )
+        resume_play(terminal, f"unset -f razz-dealer\n{RESUME_PLAY}", operator, log_name)
+        terminal.run("helm upgrade razz-dealer deploy/helm/razz-dealer --values dealers.yaml --wait")
+        assert "held address" not in terminal.read("usual.log") and not terminal.usual_dealer(operator).is_stopped()
+    print("ok: a backup of 0.4.0 with the chart, whose later upgrade does not hold the room again")
 
 
 def check(server: Node) -> None:

@@ -33,19 +33,8 @@ def start(command: list[str], env: dict[str, str]) -> None:
     """Waits until the dealer serves, is held or fails. It inherits the lock on its log, and keeps it until it exits."""
     with LOG.open("w") as log:
         fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        dealer = subprocess.Popen(
-            command,
-            env=env | FREE_PORTS,
-            stdin=subprocess.DEVNULL,
-            stdout=log,
-            stderr=log,
-        )
-    wait_for(
-        lambda: (
-            dealer.poll() is not None
-            or re.search("(serving|held) address=", LOG.read_text())
-        )
-    )
+        dealer = subprocess.Popen(command, env=env | FREE_PORTS, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    wait_for(lambda: dealer.poll() is not None or re.search("(serving|held) address=", LOG.read_text()))
     if dealer.returncode is None:
         PROCESS.write_text(str(dealer.pid))
 
@@ -61,29 +50,14 @@ def stop(how: signal.Signals = signal.SIGTERM) -> None:
 
 def execute_in_postgres(command: list[str]) -> None:
     host, port = SERVER.split(":")
-    execute(
-        command,
-        {
-            "PATH": os.environ["PATH"],
-            "PGHOST": host,
-            "PGPORT": port,
-            "PGUSER": "postgres",
-        },
-    )
+    execute(command, {"PATH": os.environ["PATH"], "PGHOST": host, "PGPORT": port, "PGUSER": "postgres"})
 
 
-def compose_service(
-    name: str, arguments: list[str], has_dependencies: bool = True
-) -> tuple[list[str], dict[str, str]]:
+def compose_service(name: str, arguments: list[str], has_dependencies: bool = True) -> tuple[list[str], dict[str, str]]:
     """Runs the jobs that a service depends on, and returns its command and its environment."""
-    service = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text())["services"][
-        name
-    ]
+    service = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text())["services"][name]
     for other, dependency in service.get("depends_on", {}).items():
-        if (
-            has_dependencies
-            and dependency["condition"] == "service_completed_successfully"
-        ):
+        if has_dependencies and dependency["condition"] == "service_completed_successfully":
             execute(*compose_service(other, []))
 
     def outside_container(text: str) -> str:
@@ -98,19 +72,11 @@ def compose_service(
     env = {"PATH": f"{HERE}/bin"}
     for variable, value in service.get("environment", {}).items():
         if not variable.startswith("OTEL_"):
-            filled = re.sub(
-                r"\$\{(\w+).*?\}",
-                lambda found: values[found[1]],
-                str(value or values[variable]),
-            )
+            filled = re.sub(r"\$\{(\w+).*?\}", lambda found: values[found[1]], str(value or values[variable]))
             env[variable] = outside_container(filled)
     has_shell = service["build"]["target"] == "setup"
-    entrypoint = (
-        ["/bin/sh", "-c"] if has_shell else [BINARY, *service.get("entrypoint", [])[1:]]
-    )
-    words = arguments or [
-        word.replace("$$", "$") for word in service.get("command", ["serve"])
-    ]
+    entrypoint = ["/bin/sh", "-c"] if has_shell else [BINARY, *service.get("entrypoint", [])[1:]]
+    words = arguments or [word.replace("$$", "$") for word in service.get("command", ["serve"])]
     return [*entrypoint, *map(outside_container, words)], env
 
 
@@ -129,13 +95,7 @@ def compose(arguments: list[str]) -> None:
         case ["exec", "postgres", *words]:
             execute_in_postgres(words)
         case ["exec", "dealer-1", "razz-dealer", *words]:
-            execute(
-                *compose_service(
-                    "dealer-1",
-                    [*words, "--connect", address_in(LOG)],
-                    has_dependencies=False,
-                )
-            )
+            execute(*compose_service("dealer-1", [*words, "--connect", address_in(LOG)], has_dependencies=False))
         case _:
             sys.exit(f"no substitute for docker compose {arguments}")
 
@@ -148,23 +108,15 @@ class Cluster(Node):
         cluster = json.loads(self.read("cluster.json"))
         self.secrets, self.hosts = cluster["secrets"], cluster["hosts"]
 
-    def resolve(
-        self, container: Object, volumes: dict[str, Path]
-    ) -> tuple[list[str], dict[str, str]]:
+    def resolve(self, container: Object, volumes: dict[str, Path]) -> tuple[list[str], dict[str, str]]:
         text = json.dumps(container)
         for name, address in self.hosts.items():
             text = text.replace(f"//{name}/", f"//{address}/")
         return super().resolve(json.loads(text), volumes)
 
     def run_hooks(self, objects: list[Object], phase: str) -> None:
-        jobs = {
-            item["metadata"]["name"]: item["metadata"]["annotations"]
-            for item in objects
-            if item["kind"] == "Job"
-        }
-        for name in sorted(
-            jobs, key=lambda name: int(jobs[name].get("helm.sh/hook-weight", 0))
-        ):
+        jobs = {item["metadata"]["name"]: item["metadata"]["annotations"] for item in objects if item["kind"] == "Job"}
+        for name in sorted(jobs, key=lambda name: int(jobs[name].get("helm.sh/hook-weight", 0))):
             if phase in jobs[name]["helm.sh/hook"]:
                 self.run_job(pod_templates(objects)[name])
 
@@ -173,9 +125,7 @@ class Cluster(Node):
         self.run_hooks(objects, "pre-upgrade")
 
         stop()
-        (deployment,) = (
-            item["spec"] for item in objects if item["kind"] == "Deployment"
-        )
+        (deployment,) = (item["spec"] for item in objects if item["kind"] == "Deployment")
         if deployment["replicas"]:
             pod = deployment["template"]
             container, volumes = pod["spec"]["containers"][0], self.initialize(pod)
@@ -186,28 +136,13 @@ class Cluster(Node):
     def execute_in_pod(self, arguments: list[str]) -> None:
         assert PROCESS.exists(), "no pod is running"
         container, volumes = json.loads(self.read("pod.json"))
-        execute(
-            *self.resolve(
-                container | {"args": arguments},
-                {name: Path(path) for name, path in volumes.items()},
-            )
-        )
+        execute(*self.resolve(container | {"args": arguments}, {name: Path(path) for name, path in volumes.items()}))
 
 
 match sys.argv[1:]:
-    case ["systemctl", "start", "razz-dealer"] | [
-        "systemctl",
-        "enable",
-        "--now",
-        "razz-dealer",
-    ]:
+    case ["systemctl", "start", "razz-dealer"] | ["systemctl", "enable", "--now", "razz-dealer"]:
         start([BINARY, "serve", "--config", "razz.toml"], {})
-    case ["systemctl", "stop", "razz-dealer"] | [
-        "systemctl",
-        "disable",
-        "--now",
-        "razz-dealer",
-    ]:
+    case ["systemctl", "stop", "razz-dealer"] | ["systemctl", "disable", "--now", "razz-dealer"]:
         stop()
     case ["systemctl", "kill", "--signal=KILL", "razz-dealer"]:
         stop(signal.SIGKILL)
@@ -216,22 +151,12 @@ match sys.argv[1:]:
     case ["helm", "upgrade", "razz-dealer", chart, *words]:
         Cluster().upgrade(chart, [word for word in words if word != "--wait"])
     case ["helm", "install", "razz-restored", chart, *words]:
-        assert "recoveryTarget" in run(
-            "helm", "template", "razz-restored", ROOT / chart, *words
-        )
+        assert "recoveryTarget" in run("helm", "template", "razz-restored", ROOT / chart, *words)
     case ["kubectl", "wait", "cluster/razz-restored", *_]:
         pass
     case ["kubectl", "wait", "pod", *_]:
         assert PROCESS.exists(), LOG.read_text()
-    case [
-        "kubectl",
-        "exec",
-        "--stdin",
-        "deployment/razz-dealer",
-        "--",
-        "/usr/local/bin/razz-dealer",
-        *words,
-    ]:
+    case ["kubectl", "exec", "--stdin", "deployment/razz-dealer", "--", "/usr/local/bin/razz-dealer", *words]:
         Cluster().execute_in_pod(words)
     case unknown:
         sys.exit(f"no substitute for {unknown}")
