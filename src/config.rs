@@ -119,6 +119,10 @@ pub struct ServeConfig {
     #[command(flatten)]
     pub log_keys: LogKeysConfig,
 
+    /// The file in which the dealer remembers its database.
+    #[command(flatten)]
+    pub witness: WitnessConfig,
+
     /// A verifier key that was in use before you rotated keys or started a new log, or a file with such keys. The
     /// console and its link to the players' page need these keys to verify older evidence. For several keys, repeat the
     /// option or separate them with spaces. Keys in the `.tlog-key.pub` file of an SQLite database are used
@@ -202,6 +206,25 @@ impl LogKeysConfig {
     /// Returns the key file paths. Empty values are skipped, because scripts often pass on unset variables.
     pub(crate) fn files(&self) -> impl Iterator<Item = &Path> {
         self.tlog_key_file.iter().map(PathBuf::as_path).filter(|path| !path.as_os_str().is_empty())
+    }
+}
+
+/// The file with which a dealer can prove that its database has gone back.
+#[derive(Clone, Debug, clap::Args)]
+#[doc(hidden)]
+pub struct WitnessConfig {
+    /// The file in which the dealer remembers how far its database has come, so that it never serves an earlier state.
+    /// Never restore this file from a backup. The default is the path of the log key, or else of the deck key, with
+    /// `.witness` appended. Set this if that folder is read-only.
+    #[arg(long, env = "RAZZ_WITNESS_FILE", value_name = "FILE",
+          value_parser = OsStringValueParser::new().map(PathBuf::from))]
+    witness_file: Option<PathBuf>,
+}
+
+impl WitnessConfig {
+    /// Returns the path. An empty value counts as none, because scripts often pass on unset variables.
+    pub(crate) fn file(&self) -> Option<&Path> {
+        self.witness_file.as_deref().filter(|path| !path.as_os_str().is_empty())
     }
 }
 

@@ -59,6 +59,7 @@ use crate::fairness::SealingKeys;
 use crate::reports::Reports;
 use crate::store::{CallReads, Store, StoredHand, StoredTable};
 use crate::tlog::Log;
+use crate::tlog::hold::Guard;
 use crate::world::World;
 
 /// Runs all tables and wallets in a store. Share it behind an [`Arc`].
@@ -122,8 +123,19 @@ impl Dealer {
     #[doc(hidden)]
     #[must_use]
     pub fn with_log_keys(self, keys: Vec<Signer>) -> Dealer {
-        let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys));
+        let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys).with_guard(self.guard().cloned()));
         Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
+    }
+
+    /// Makes every commit and signature wait until `guard` has accepted the database.
+    pub(crate) fn with_guard(self, guard: Arc<Guard>) -> Dealer {
+        self.state.guard.get_or_init(|| guard);
+        let keys = self.log.keys().to_vec();
+        self.with_log_keys(keys)
+    }
+
+    pub(crate) fn guard(&self) -> Option<&Arc<Guard>> {
+        self.state.guard.get()
     }
 
     /// Calls `observer` whenever this dealer updates a cached table incrementally, instead of reloading it. Only the

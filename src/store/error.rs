@@ -66,6 +66,9 @@ pub enum StoreError {
     /// The command is forbidden because the player is suspended.
     #[error("the player is suspended: staff must reinstate them first")]
     Suspended,
+    /// The dealer must not serve this database. The text says why, and what to run.
+    #[error("{0}")]
+    RoomHeld(String),
 }
 
 /// The text before and after the month in [`StoreError::missing_month`].
@@ -124,8 +127,8 @@ impl StoreError {
 
     /// Whether this error means that the whole store is failing, rather than just one request.
     pub const fn is_outage(&self) -> bool {
-        use StoreError::{Held, NotMigrated, OutcomeUnknown, Unreachable, Unusable};
-        matches!(self, Unreachable(_) | Held | NotMigrated { .. } | OutcomeUnknown | Unusable(_))
+        use StoreError::{Held, NotMigrated, OutcomeUnknown, RoomHeld, Unreachable, Unusable};
+        matches!(self, Unreachable(_) | Held | NotMigrated { .. } | OutcomeUnknown | Unusable(_) | RoomHeld(_))
             && !self.is_unstorable_text()
     }
 }

@@ -31,6 +31,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (21, "payment_seq", include_str!("../../migrations/postgres/0021_payment_seq.sql")),
     (22, "play_stops", include_str!("../../migrations/postgres/0022_play_stops.sql")),
     (23, "payments", include_str!("../../migrations/postgres/0023_payments.sql")),
+    (24, "stamps", include_str!("../../migrations/postgres/0024_stamps.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -50,6 +51,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (21, "payment_seq", include_str!("../../migrations/sqlite/0021_payment_seq.sql")),
     (22, "play_stops", include_str!("../../migrations/sqlite/0022_play_stops.sql")),
     (23, "payments", include_str!("../../migrations/sqlite/0023_payments.sql")),
+    (24, "stamps", include_str!("../../migrations/sqlite/0024_stamps.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.

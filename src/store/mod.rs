@@ -26,6 +26,7 @@ pub(crate) mod row_audit;
 pub(crate) mod schema;
 #[doc(hidden)]
 pub mod staff;
+pub(crate) mod stamps;
 #[doc(hidden)]
 pub mod suspension;
 #[doc(hidden)]

@@ -6,6 +6,7 @@ use super::reports::audit::ReportAudit;
 use super::row_audit::RowAudit;
 use super::schema::SchemaAudit;
 use super::staff::StaffStore;
+use super::stamps::StampStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
 use super::{CatchUp, Heartbeat, Link, LogAudit, WalletLists};
@@ -31,6 +32,8 @@ pub struct Parts<'a> {
     pub staff: Option<&'a dyn StaffStore>,
     /// The clocks of tournaments.
     pub clocks: Option<&'a dyn ClockStore>,
+    /// What reveals a copy of the database, and whether the room is held.
+    pub(crate) stamps: Option<&'a dyn StampStore>,
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// Checks the link to the database. Only a store that several dealers write to needs it.
@@ -51,7 +54,7 @@ impl<'a> Parts<'a> {
     pub(super) fn for_sql_store<S>(store: &'a S) -> Parts<'a>
     where
         S: LogAudit + ReportAudit + RowAudit + SchemaAudit,
-        S: ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore,
+        S: ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore + StampStore,
     {
         Parts {
             log_audit: Some(store),
@@ -62,6 +65,7 @@ impl<'a> Parts<'a> {
             wallet_lists: Some(store),
             staff: Some(store),
             clocks: Some(store),
+            stamps: Some(store),
             catch_up: None,
             heartbeat: None,
             months: None,

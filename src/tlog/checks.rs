@@ -8,7 +8,7 @@ use crate::evidence::{Frontier, Head, Subtree};
 use crate::store::{LogStore, StoredLog};
 
 /// The endings of the error message in `lost_head_error`, which say where the expected head came from.
-pub(super) const SEEN: &str = "this dealer has seen";
+const SEEN: &str = "this dealer has seen";
 const SIGNED: &str = "the stored checkpoint covers";
 const HASHED: &str = "its head covers";
 
@@ -52,6 +52,25 @@ pub(super) async fn load_and_verify_tree(
         }
     }
     Ok(tree)
+}
+
+/// Extends `tree` to `known` if the stored head is behind what this process has seen, and returns the new subtrees.
+/// Being behind is not a fork as long as the leaves are unchanged.
+pub(super) async fn catch_up_to_known(
+    store: &dyn LogStore,
+    tree: &mut Frontier,
+    known: Head,
+    stored_leaves: u64,
+) -> Result<Vec<Subtree>, LogError> {
+    if known.size <= tree.size() {
+        return Ok(Vec::new());
+    }
+
+    let subtrees = push_leaves(store, tree, known.size.min(stored_leaves)).await?;
+    if tree.head() != known {
+        return Err(lost_head_error(known, SEEN));
+    }
+    Ok(subtrees)
 }
 
 /// Recomputes the root and the subtree hashes from all leaves, and checks that they match the stored ones. This runs

@@ -6,6 +6,7 @@
 mod checks;
 mod error;
 pub(crate) mod feed;
+pub(crate) mod hold;
 mod proofs;
 mod release;
 mod run;
@@ -32,12 +33,15 @@ pub use turn::Progress;
 use crate::evidence::{Checkpoint, Head, Signer, Verifier};
 use crate::store::{LogStore, Store, StoreError};
 use crate::world::Stopwatch;
+use hold::Guard;
 
 /// One process's handle to a database's signed log.
 pub struct Log {
     store: Arc<dyn Store>,
     /// The signing keys, which all have the same name.
     keys: Vec<Signer>,
+    /// Decides whether the database may be used, and learns each head for its witness.
+    guard: Option<Arc<Guard>>,
     /// The largest durable tree that this process has verified. The log must always extend this tree. The lock is held
     /// while `Log::run_once` runs.
     known: tokio::sync::Mutex<Head>,
@@ -89,6 +93,7 @@ impl Log {
         Log {
             store,
             keys,
+            guard: None,
             known: tokio::sync::Mutex::default(),
             suspect: Mutex::default(),
             recent_tiles: RecentTiles::default(),
@@ -99,6 +104,20 @@ impl Log {
             complete_at: Mutex::new(Stopwatch::start()),
             runner: tokio::sync::Mutex::default(),
         }
+    }
+
+    pub(crate) fn with_guard(self, guard: Option<Arc<Guard>>) -> Log {
+        Log { guard, ..self }
+    }
+
+    pub(crate) fn keys(&self) -> &[Signer] {
+        &self.keys
+    }
+
+    /// Succeeds if what was read from the log may leave this process.
+    pub(crate) async fn admit(&self) -> Result<(), StoreError> {
+        let Some(guard) = &self.guard else { return Ok(()) };
+        guard.admit().await
     }
 
     /// Returns the verifier key of each signing key.

@@ -121,7 +121,12 @@ impl Log {
 
     async fn advance_and_update_status(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let began = Stopwatch::start();
-        let result = self.advance_log(policy).await;
+        let mut result = self.advance_log(policy).await;
+        if let (Err(LogError::Forked(_)), Some(guard)) = (&result, &self.guard) {
+            // If the fork is a loss, the dealer is held, and reports only that.
+            result = guard.recheck().await.map_err(LogError::from).and(result);
+        }
+
         match &result {
             Ok(StepResult { progress: Progress::Done | Progress::Overtaken, signing }) => {
                 *self.hashed_at.lock() = began;

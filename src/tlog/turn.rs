@@ -4,11 +4,11 @@
 //! Every dealer runs turns, and there is no leader. The database assigns each leaf its index, so all dealers compute
 //! the same tree. If two dealers store a head concurrently, one of them discards its result.
 
-use super::checks::{SEEN, check_all_leaves, load_and_verify_tree, lost_head_error};
+use super::checks::{catch_up_to_known, check_all_leaves, load_and_verify_tree};
 use super::signing::SigningState;
 use super::tiles::push_leaves;
 use super::{Log, LogError};
-use crate::evidence::{Checkpoint, Frontier, Head, Subtree};
+use crate::evidence::{Checkpoint, Head};
 use crate::store::{HeadUpdate, LogStore, StoreError, StoredLog};
 
 /// The maximum number of leaves that one call to `Log::run_once` appends or hashes.
@@ -44,10 +44,16 @@ impl Log {
     pub(super) async fn advance_log(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let store = self.log_store()?;
         let mut known = self.known.lock().await;
+        self.admit().await?;
         let (stored, append_progress) = append_batch_and_read_state(store).await?;
 
         let signing = self.signing_state(stored.checkpoint.as_deref())?;
-        let progress = match self.hash_and_sign(store, &stored, &signing, policy, &mut known).await {
+        let result = self.hash_and_sign(store, &stored, &signing, policy, &mut known).await;
+        if let Some(guard) = &self.guard {
+            guard.record_head(*known);
+        }
+
+        let progress = match result {
             // A failover between two reads can look like a fork, so ignore the error if the epoch has changed.
             Err(LogError::Forked(_)) if store.read_log_state().await?.epoch != stored.epoch => Progress::Blocked,
             Err(LogError::Store(StoreError::Conflict)) => Progress::Blocked,
@@ -116,6 +122,9 @@ impl Log {
         // A signature or resume token must never cover a leaf that a failover could lose. Wait until the standby has
         // everything that was read, and check that no failover happened between the reads.
         self.store.confirm(stored.epoch).await?;
+        if let Some(guard) = &self.guard {
+            guard.admit_commit(Some(stored.epoch)).await?;
+        }
         *known = new_head;
 
         let checkpoint = if should_sign { Checkpoint::sign(new_head, &self.keys) } else { None };
@@ -160,23 +169,4 @@ async fn append_batch_and_read_state(
         _ => Progress::Done,
     });
     Ok((after, append_progress))
-}
-
-/// Extends `tree` to `known` if the stored head is behind what this process has seen, and returns the new subtrees.
-/// Being behind is not a fork as long as the leaves are unchanged.
-async fn catch_up_to_known(
-    store: &dyn LogStore,
-    tree: &mut Frontier,
-    known: Head,
-    stored_leaves: u64,
-) -> Result<Vec<Subtree>, LogError> {
-    if known.size <= tree.size() {
-        return Ok(Vec::new());
-    }
-
-    let subtrees = push_leaves(store, tree, known.size.min(stored_leaves)).await?;
-    if tree.head() != known {
-        return Err(lost_head_error(known, SEEN));
-    }
-    Ok(subtrees)
 }

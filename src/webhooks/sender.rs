@@ -141,6 +141,7 @@ impl Sender {
         if !self.claim_delivery(&post).await? {
             return Ok(NextStep::After(POLL_INTERVAL));
         }
+        self.log.admit().await?;
         self.status.lock().mark_delivery_claimed();
 
         self.send_post(&post, stored.failures).await?;

@@ -15,6 +15,7 @@ pub(super) mod room_config;
 pub(super) mod staff;
 pub(super) mod times;
 pub(super) mod verifier_keys;
+pub(super) mod witness;
 pub(super) mod zone;
 
 pub(super) use verifier_keys::VerifierKeys;

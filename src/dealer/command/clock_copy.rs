@@ -60,6 +60,9 @@ pub(super) async fn update_clock(
         let current = follow_play(state, old, now).await?;
         let new = change(if is_heartbeat_overdue(current, now) { current.after_heartbeat(now) } else { current }, now);
 
+        if new != old {
+            state.admit_commit(None).await?;
+        }
         let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
         // If the store was slow to respond, that delay may itself count as an outage, so check again.
         if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= MAX_HEARTBEAT_AGE) {

@@ -64,6 +64,7 @@ impl InFlightCommit {
         // Decode the change only if the table is watched, which it usually is not.
         let change = if hub.is_watched(after.id) { Change::from_commit(before, &after, &commit) } else { None };
 
+        state.admit_commit(Some(before.epoch)).await?;
         state.store.commit(before.epoch, commit).await?;
 
         if ends_hand(before, &after) {

@@ -84,6 +84,7 @@ impl Seizure<'_> {
 
         let origin = self.context.build_origin(seizure_hash(&self.withdrawal), state.now());
         let prepared = prepare_transfer(state, self.withdrawal.clone(), &wallet, self.context, origin).await?;
+        state.admit_commit(Some(epoch)).await?;
         let record = state.staff_store()?.commit_seizure(epoch, &prepared, &request).await?;
 
         let tip = prepared.record.tip();

@@ -146,6 +146,7 @@ pub(super) async fn add_staff_record_once(
         return Err(DealerError::UpgradeNotFinished("a suspension, revocation or pause"));
     }
 
+    state.admit_commit(None).await?;
     match add.await {
         Err(StoreError::DuplicateRequest) => {}
         added => return Ok(added?),

@@ -102,6 +102,7 @@ impl Dealer {
         let change = build_table_change(&new_table, &new_table, chained, context, None);
         (new_table.tip, new_table.public_tip) = (change.record.tip(), change.record.tip());
 
+        self.state.admit_commit(None).await?;
         self.state.store.commit(new_table.epoch, Commit::Table(Box::new(change))).await?;
         Ok(Arc::new(new_table))
     }

@@ -131,7 +131,11 @@ async fn try_book_payment(
 
     let balance = wallet.balance + transfer.gain();
     let tip = new_transfer.record.tip();
-    match state.store.commit(epoch, Commit::Transfer(Box::new(new_transfer))).await {
+    let commit = async {
+        state.admit_commit(Some(epoch)).await?;
+        state.store.commit(epoch, Commit::Transfer(Box::new(new_transfer))).await
+    };
+    match commit.await {
         Ok(()) => {
             let wallet = WalletResponse { player: wallet.player, balance, tip };
             Ok(PaymentAttempt::Booked(Payment { wallet, record: Some(tip) }))

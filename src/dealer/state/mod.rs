@@ -39,12 +39,15 @@ pub(super) use turn_fairness::{MAX_LAG, MAX_STALL, QueueWait, TurnFairness};
 use super::limits::{Limits, Permits};
 use crate::fairness::SealingKeys;
 use crate::store::staff::{StaffQuery, StaffRecord, StaffStore};
-use crate::store::{Store, StoreError};
+use crate::store::{Epoch, Store, StoreError};
+use crate::tlog::hold::Guard;
 use crate::world::World;
 
 /// The state that all layers of a dealer share. Its methods are all in this folder, so they cannot call a higher layer.
 pub(super) struct State {
     pub store: Arc<dyn Store>,
+    /// Decides whether the store may be served. Commands that work on a held database have none.
+    pub guard: OnceLock<Arc<Guard>>,
     pub world: World,
     pub keys: SealingKeys,
     pub cache: cache::TableCache,
@@ -66,6 +69,7 @@ impl State {
     pub fn new(store: Arc<dyn Store>, world: World, keys: SealingKeys, decks: Decks, limits: &Limits) -> State {
         State {
             store,
+            guard: OnceLock::new(),
             world,
             keys,
             cache: cache::TableCache::new(limits.cache_bytes),
@@ -80,6 +84,13 @@ impl State {
             clock_readings: time::ClockReadings::default(),
             upgrade: upgrade::Upgrade::default(),
         }
+    }
+
+    /// Waits until the database has been checked for a loss. Every commit must call this first, with the epoch of the
+    /// reads that it depends on.
+    pub async fn admit_commit(&self, epoch: Option<Epoch>) -> Result<(), StoreError> {
+        let Some(guard) = self.guard.get() else { return Ok(()) };
+        guard.admit_commit(epoch).await
     }
 
     pub fn staff_store(&self) -> Result<&dyn StaffStore, StoreError> {

@@ -142,6 +142,7 @@ fn store_error_parts(error: &StoreError) -> StatusParts {
         StoreError::Unreachable(_)
         | StoreError::Busy
         | StoreError::Held
+        | StoreError::RoomHeld(_)
         | StoreError::NotMigrated { .. }
         | StoreError::Unusable(_) => unavailable(ErrorReason::DatabaseUnavailable),
         StoreError::KeyRetired => unavailable(ErrorReason::KeyRetired),

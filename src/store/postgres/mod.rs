@@ -5,7 +5,8 @@
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `schema`; then `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`,
-//! `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `tournaments`, `wallet_lists` and `webhooks`.
+//! `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `stamps`, `tournaments`, `wallet_lists` and
+//! `webhooks`.
 
 mod catch_up;
 mod clock;
@@ -21,6 +22,7 @@ mod row_audit;
 mod schema;
 mod settings;
 mod staff;
+mod stamps;
 mod store;
 mod tournaments;
 mod values;
@@ -82,6 +84,7 @@ fn trial_reads() -> Result<Vec<Statement>, sqlx::Error> {
         erase_row_type(read::state::wallet_query(&player))?,
         erase_row_type(read::state::wallet_request_query(&player, "", ""))?,
         erase_row_type(staff::records_query::<()>(StaffQuery::PlayStatus, 1))?,
+        erase_row_type(stamps::stamps_query(""))?,
     ])
 }
 

@@ -11,6 +11,7 @@ use super::error::{is_busy, to_store_error};
 use super::file::{self, Schema};
 use super::lock::{WriterLock, has_writer};
 use super::read_only::{self, FileStats, PrivateCopy};
+use super::stamps::{is_backup, stamp_as_copy};
 use crate::os;
 use crate::record::Micros;
 use crate::store::StoreError;
@@ -225,7 +226,7 @@ impl Connection {
         self.lock.is_some()
     }
 
-    fn path(&self) -> &Path {
+    pub fn path(&self) -> &Path {
         self.options.get_filename()
     }
 
@@ -266,11 +267,19 @@ impl Connection {
         self.check_file_not_replaced().await?;
         let refused = |error| if is_busy(&error) { StoreError::Held } else { to_store_error(error) };
         let mut open = options.connect().await.map_err(refused)?;
-        let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
-        if let Err(error) = sqlx::raw_sql(settings).execute(&mut open).await {
+        let configure = async {
+            if self.is_writer() && is_backup(&mut open).await.map_err(refused)? {
+                // The write-ahead log removes the only sign of a backup, so store that first.
+                file::migrate(&mut open).await?;
+                stamp_as_copy(&mut open).await.map_err(refused)?;
+            }
+            let settings = if self.is_writer() { WRITER_SETTINGS } else { READER_SETTINGS };
+            sqlx::raw_sql(settings).execute(&mut open).await.map_err(refused)
+        };
+        if let Err(error) = configure.await {
             // Ignore a failure to close, and report the original error.
             let _ = open.close().await;
-            return Err(refused(error));
+            return Err(error);
         }
         // Read the file's device and inode numbers only after connecting. They can change when the file is first opened
         // for writing, because an overlay file system then copies it.

@@ -24,6 +24,7 @@ mod row_audit;
 mod rows;
 mod schema;
 mod staff;
+mod stamps;
 mod tables;
 mod tournaments;
 mod types;
@@ -32,7 +33,7 @@ mod webhooks;
 mod writable;
 mod writer;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -64,6 +65,8 @@ const STEPS_PER_CANCEL_CHECK: i32 = 100_000;
 
 /// A store in an `SQLite` file.
 pub struct SqliteStore {
+    /// The absolute path of the file.
+    path: PathBuf,
     connection: Arc<Mutex<Connection>>,
     /// The connection for lists and the feed. It is opened at startup, so that the `-shm` file and the shared lock
     /// survive while the writer reconnects. On a full disk, the `-shm` file could not be recreated.
@@ -134,12 +137,13 @@ impl SqliteStore {
         // Connect now, because a temporary database is deleted as soon as it has been opened.
         slow_reads.get_mut().get_or_reconnect().await?;
 
-        let is_writer = connection.is_writer();
+        let (path, is_writer) = (connection.path().to_owned(), connection.is_writer());
         let connection = Arc::new(Mutex::new(connection));
         let (queue, received) = mpsc::channel(QUEUE_CAPACITY);
         tokio::spawn(writer::run_writer(Arc::clone(&connection), received));
 
         Ok(SqliteStore {
+            path,
             connection,
             lists,
             slow_reads,

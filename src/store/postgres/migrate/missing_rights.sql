@@ -3,9 +3,10 @@
 WITH on_tables (privilege, names) AS (VALUES
     ('SELECT', '_sqlx_migrations tables table_records hand_records hands hand_players wallets wallet_records deck_keys '
         'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake '
-        'staff_records pending_suspensions tournament_clocks'),
-    ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake pending_suspensions tournament_clocks'),
-    ('DELETE', 'pending_suspensions'),
+        'staff_records pending_suspensions tournament_clocks stamps'),
+    ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake pending_suspensions tournament_clocks '
+        'stamps'),
+    ('DELETE', 'pending_suspensions stamps'),
     ('UPDATE', 'webhooks tournament_clocks')
 ), on_columns (privilege, relation, names) AS (VALUES
     ('INSERT', 'tables', 'id seq hash small_bet seat_count closed currency frees_seats guests'),

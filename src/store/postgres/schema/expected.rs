@@ -36,6 +36,7 @@ pub(super) const TABLES: &[(&str, &str)] = &[
         "number bigint, stored_at timestamptz, kind text, subject text, reason text, caller text, request_id text, \
          request_hash bytea, case_id text, case_kind text?",
     ),
+    ("stamps", "xid bigint, database_oid bigint, server_start bigint, address text?, lost text?, released_at bigint?"),
     (
         "table_records",
         "table_id uuid, stored_at timestamptz, seq integer, actor text, request_id text, hash bytea, bytes bytea",

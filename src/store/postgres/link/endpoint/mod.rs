@@ -79,6 +79,11 @@ impl Endpoint {
         self.sources.address.to_string()
     }
 
+    /// Returns the name of the database, which by default is that of the role.
+    pub fn database(&self) -> &str {
+        self.reads.get_database().unwrap_or_else(|| self.reads.get_username())
+    }
+
     pub async fn connect(&self, workload: Workload) -> Result<PgConnection, ConnectError> {
         self.open_connection(workload, |options| async move { PgConnection::connect_with(&options).await }).await
     }

@@ -146,7 +146,7 @@ impl Servers {
         self.last_connect.lock().clone().err()
     }
 
-    pub(super) fn has_connected_within(&self, time: Duration) -> bool {
+    pub fn has_connected_within(&self, time: Duration) -> bool {
         self.last_connect.lock().as_ref().is_ok_and(|since| since.elapsed() < time)
     }
 

@@ -8,6 +8,7 @@
 mod beats;
 mod connect;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -174,6 +175,12 @@ impl Servers {
         }
     }
 
+    /// Returns the hosts and ports of all servers, and the name of the database. Their order in the URL has no effect.
+    pub fn address(&self) -> String {
+        let hosts = BTreeSet::from_iter(self.endpoints.iter().map(Endpoint::name));
+        format!("{}/{}", Vec::from_iter(hosts).join(","), self.endpoints[0].database())
+    }
+
     pub fn endpoint(&self, index: usize) -> &Endpoint {
         &self.endpoints[index]
     }
@@ -182,7 +189,7 @@ impl Servers {
         &self.budgets[index]
     }
 
-    pub(super) fn in_use(&self) -> Option<Primary> {
+    pub fn in_use(&self) -> Option<Primary> {
         *self.in_use.borrow()
     }
 

@@ -1,0 +1,305 @@
+//! Checks the database for one dealer, and lets nothing be committed or shown until it has passed.
+//!
+//! A database can go back only by becoming another [`Instance`], so each instance is compared with the witness once.
+//! After that, the guard reads the stamps each second, to follow a hold that another dealer or an operator has stored.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::sleep;
+
+use super::verdict::{Comparison, Hold, LogFacts, Served, compare, judge};
+use super::witness::{Witness, has_lost, read_first_leaf};
+use crate::evidence::Head;
+use crate::store::stamps::{Instance, StampStore, Stamps};
+use crate::store::{Epoch, Store, StoreError};
+use crate::tlog::log_store;
+use crate::world::Stopwatch;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// How long the dealer of a promoted standby waits for the other dealers, whose stamps show that it is the room's.
+const TIME_FOR_OTHER_STAMPS: Duration = Duration::from_secs(10);
+
+pub(crate) struct Guard {
+    store: Arc<dyn Store>,
+    memory: Mutex<Memory>,
+    /// The start and the result of the latest check for a caller. The lock lets concurrent callers share a check.
+    shared_check: tokio::sync::Mutex<Option<(Stopwatch, Result<Instance, StoreError>)>>,
+    /// The hold of a running dealer, which never ends, because its caches may show what was lost.
+    hold: watch::Sender<Option<Hold>>,
+}
+
+#[derive(Default)]
+struct Memory {
+    witness: Option<Witness>,
+    served: Option<Served>,
+    /// The instance that has passed, and the start of the latest read that reached it.
+    accepted: Option<(Instance, Stopwatch)>,
+    elsewhere_since: Option<Stopwatch>,
+}
+
+/// The result of one look at the database.
+struct Inspection {
+    began: Stopwatch,
+    stamps: Stamps,
+    comparison: Comparison,
+    hold: Option<Hold>,
+}
+
+impl Guard {
+    pub fn new(store: Arc<dyn Store>, witness: Option<Witness>) -> Guard {
+        let memory = Mutex::new(Memory { witness, ..Memory::default() });
+        Guard { store, memory, shared_check: tokio::sync::Mutex::default(), hold: watch::Sender::default() }
+    }
+
+    /// Returns why a dealer could not serve the database. This only reads.
+    pub async fn inspect(&self) -> Result<Option<Hold>, StoreError> {
+        Ok(self.inspect_with_witness().await?.hold)
+    }
+
+    /// Checks the database before a dealer starts, and stores its stamp or a proven loss. Repeat this while it returns
+    /// a hold.
+    pub async fn check(&self) -> Result<Option<Hold>, StoreError> {
+        let inspection = self.inspect_with_witness().await?;
+        if inspection.hold.is_none() {
+            self.accept(&inspection);
+        }
+
+        // Neither write changes this dealer's verdict, and the next check tries again.
+        if let Err(error) = self.store_verdict(&inspection).await {
+            tracing::debug!(%error, "the stamps cannot be written");
+        }
+        Ok(inspection.hold)
+    }
+
+    /// Subscribes to the hold of a running dealer.
+    pub fn subscribe(&self) -> watch::Receiver<Option<Hold>> {
+        self.hold.subscribe()
+    }
+
+    /// Succeeds if what the dealer has read so far may leave it.
+    pub async fn admit(&self) -> Result<(), StoreError> {
+        match self.accepted_instance() {
+            Some(_) => Ok(()),
+            None => Box::pin(self.check_for_caller()).await.map(drop),
+        }
+    }
+
+    /// Succeeds if the dealer may commit what it has decided on reads of `epoch`. The store ensures that the commit
+    /// reaches that epoch. A commit that depends on no read has none.
+    pub async fn admit_commit(&self, epoch: Option<Epoch>) -> Result<(), StoreError> {
+        let has_epoch = |instance: &Instance| epoch.is_none_or(|epoch| epoch == instance.epoch);
+        if self.accepted_instance().is_some_and(|instance| !instance.is_standby && has_epoch(&instance)) {
+            return Ok(());
+        }
+
+        // A standby was not compared with the witness, and could be promoted before the commit arrives.
+        match Box::pin(self.check_for_caller()).await? {
+            Instance { is_standby: true, .. } => {
+                Err(StoreError::Unusable("the server is a standby, so it is read-only".to_owned()))
+            }
+            instance if has_epoch(&instance) => Ok(()),
+            _ => Err(StoreError::Conflict),
+        }
+    }
+
+    /// Checks the database each second, until the dealer is held and may exit. It must not exit before a loss that it
+    /// has proved is stored, because it may have no disk, and would forget that loss.
+    pub async fn run(&self) -> Hold {
+        let mut has_failed = false;
+        let mut holds = self.subscribe();
+        loop {
+            let result = self.poll().await;
+            if let (Ok(()), Some(hold)) = (&result, &*holds.borrow_and_update()) {
+                return hold.clone();
+            }
+
+            // Outages are reported elsewhere.
+            let error = result.err().filter(|error| matches!(error, StoreError::Unusable(_) | StoreError::Corrupt(_)));
+            if let Some(error) = error.as_ref().filter(|_| !has_failed) {
+                tracing::warn!(%error, "this dealer cannot read or write the stamps, which say whether it may serve");
+            }
+            has_failed = error.is_some();
+
+            tokio::select! {
+                () = sleep(INTERVAL) => {}
+                _ = holds.changed() => {}
+            }
+        }
+    }
+
+    /// Returns the witness to save, or `None` if the dealer is held or has accepted no primary.
+    pub async fn witness(&self) -> Option<Witness> {
+        let has_had_primary = self.memory.lock().served.is_some_and(|served| served.has_had_primary);
+        let witness = self.memory.lock().witness.clone().filter(|_| has_had_primary && self.hold.borrow().is_none())?;
+        if witness.first_leaf.is_some() || witness.head.size == 0 {
+            return Some(witness);
+        }
+
+        let first_leaf = read_first_leaf(log_store(&*self.store).ok()?).await.unwrap_or_default();
+        let mut memory = self.memory.lock();
+        memory.witness.as_mut()?.first_leaf = first_leaf;
+        memory.witness.clone()
+    }
+
+    /// Adds a head of the log to the witness. No crash or synchronous failover must be able to undo it.
+    pub(in crate::tlog) fn record_head(&self, head: Head) {
+        let Memory { witness: Some(witness), accepted: Some((instance, _)), .. } = &mut *self.memory.lock() else {
+            return;
+        };
+        if !instance.is_standby && head.size > witness.head.size {
+            witness.head = head;
+        }
+    }
+
+    /// Compares the database with the witness again, because the log has forked. Fails only if the dealer is held.
+    pub(in crate::tlog) async fn recheck(&self) -> Result<(), StoreError> {
+        let Ok(inspection) = self.inspect_with_witness().await else { return Ok(()) };
+        self.apply(&inspection).map(drop)
+    }
+
+    fn stamp_store(&self) -> Result<&dyn StampStore, StoreError> {
+        self.store.parts().stamps.ok_or_else(|| StoreError::Unusable("this store has no stamps".to_owned()))
+    }
+
+    /// Returns the instance that has passed, unless statements may reach another one now.
+    fn accepted_instance(&self) -> Option<Instance> {
+        let (instance, since) = self.memory.lock().accepted?;
+        (!self.stamp_store().ok()?.may_have_left(instance, since)).then_some(instance)
+    }
+
+    async fn check_for_caller(&self) -> Result<Instance, StoreError> {
+        let called = Stopwatch::start();
+        let mut shared = self.shared_check.lock().await;
+        if let Some(hold) = &*self.hold.borrow() {
+            return Err(StoreError::RoomHeld(hold.to_string()));
+        }
+        if let Some((began, result)) = &*shared
+            && called.elapsed() >= began.elapsed()
+        {
+            return result.clone();
+        }
+
+        let began = Stopwatch::start();
+        let result = async {
+            let instance = self.stamp_store()?.read_instance().await?;
+            if let Some((_, since)) = self.memory.lock().accepted.as_mut().filter(|(known, _)| *known == instance) {
+                *since = began;
+                return Ok(instance);
+            }
+            self.apply(&self.inspect_with_witness().await?)
+        };
+        shared.insert((began, result.await)).1.clone()
+    }
+
+    /// Reads the stamps, applies the verdict, and stores it.
+    async fn poll(&self) -> Result<(), StoreError> {
+        let began = Stopwatch::start();
+        let stamps = self.stamp_store()?.read_stamps().await?;
+        let (accepted, served) = {
+            let memory = self.memory.lock();
+            (memory.accepted.map(|(instance, _)| instance), memory.served)
+        };
+        let inspection = if accepted == Some(stamps.instance) {
+            let hold = judge(&stamps, Comparison::Extends, served);
+            Inspection { began, stamps, comparison: Comparison::Extends, hold }
+        } else {
+            self.inspect_with_witness().await?
+        };
+
+        // Only the hold matters here, and `run` reads it.
+        _ = self.apply(&inspection);
+        self.store_verdict(&inspection).await
+    }
+
+    async fn inspect_with_witness(&self) -> Result<Inspection, StoreError> {
+        let began = Stopwatch::start();
+        // Copy the witness first. A later one could have seen more than the reads below.
+        let (witness, served) = {
+            let memory = self.memory.lock();
+            (memory.witness.clone(), memory.served)
+        };
+        let store = self.stamp_store()?;
+        let stamps = store.read_stamps().await?;
+
+        let comparison = match witness {
+            // A standby that lags behind looks like a loss.
+            _ if stamps.instance.is_standby => Comparison::Extends,
+            None => Comparison::Unrelated,
+            Some(witness) => compare(&witness, &store.address(), &stamps, self.read_log_facts(&witness).await?),
+        };
+        // So does a failover between two reads.
+        if store.read_instance().await? != stamps.instance {
+            return Err(StoreError::Unreachable("it restarted or failed over while it was checked".to_owned()));
+        }
+
+        let hold = judge(&stamps, comparison, served);
+        Ok(Inspection { began, stamps, comparison, hold })
+    }
+
+    async fn read_log_facts(&self, witness: &Witness) -> Result<LogFacts, StoreError> {
+        let store = log_store(&*self.store)?;
+        let (is_empty, has_lost_head) = match store.read_log_state().await {
+            // A damaged log proves nothing.
+            Err(StoreError::Corrupt(_)) => (false, false),
+            Err(error) => return Err(error),
+            Ok(stored) => (stored.leaves == 0, has_lost(store, &stored, witness.head).await?),
+        };
+        let has_same_first_leaf = witness.first_leaf.is_some() && read_first_leaf(store).await? == witness.first_leaf;
+        Ok(LogFacts { is_empty, has_same_first_leaf, has_lost_head })
+    }
+
+    /// Accepts the instance for a running dealer, or holds the dealer.
+    fn apply(&self, inspection: &Inspection) -> Result<Instance, StoreError> {
+        let Some(hold) = &inspection.hold else {
+            self.accept(inspection);
+            let hold = self.hold.borrow();
+            return hold
+                .as_ref()
+                .map_or(Ok(inspection.stamps.instance), |it| Err(StoreError::RoomHeld(it.to_string())));
+        };
+
+        let mut memory = self.memory.lock();
+        memory.accepted = None;
+        if *hold == Hold::Elsewhere
+            && memory.elsewhere_since.get_or_insert_with(Stopwatch::start).elapsed() < TIME_FOR_OTHER_STAMPS
+        {
+            return Err(StoreError::Unreachable("it was promoted, and no other dealer has used it yet".to_owned()));
+        }
+        self.hold.send_if_modified(|first| first.is_none() && first.replace(hold.clone()).is_none());
+        Err(StoreError::RoomHeld(hold.to_string()))
+    }
+
+    fn accept(&self, Inspection { began, stamps, comparison, .. }: &Inspection) {
+        let mut memory = self.memory.lock();
+        if self.hold.borrow().is_some() {
+            return;
+        }
+
+        let is_primary = !stamps.instance.is_standby;
+        memory.accepted = Some((stamps.instance, *began));
+        let served = memory.served.get_or_insert(Served { release: stamps.last_release(), has_had_primary: false });
+        let is_first_primary = is_primary && !served.has_had_primary;
+        served.has_had_primary |= is_primary;
+
+        if is_first_primary && let Ok(store) = self.stamp_store() {
+            let kept = memory.witness.take().filter(|_| *comparison == Comparison::Extends).unwrap_or_default();
+            memory.witness = Some(Witness { address: store.address(), release: stamps.last_release(), ..kept });
+        }
+    }
+
+    /// Stores this dealer's stamp, or a loss that it has proved. A suspicion is never stored, so that a dealer with a
+    /// wrong setting cannot stop the room.
+    async fn store_verdict(&self, Inspection { stamps, hold, .. }: &Inspection) -> Result<(), StoreError> {
+        match hold {
+            None if stamps.needs_stamp => self.stamp_store()?.add_stamp(stamps, None).await,
+            Some(Hold::Lost(cause)) if stamps.lost.is_none() => {
+                self.stamp_store()?.add_stamp(stamps, Some(cause)).await
+            }
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,193 @@
+//! Decides whether a dealer may serve a database. This module does no I/O.
+
+use std::fmt;
+
+use super::Witness;
+use crate::record::Micros;
+use crate::store::stamps::Stamps;
+
+/// The number of characters of a stored cause that are shown. The database's owner can store any text.
+const MAX_CAUSE_CHARS: usize = 200;
+
+/// Why a dealer must not serve its database.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Hold {
+    /// The database has gone back, for this reason. It is stored in the database, and so holds all dealers.
+    Lost(String),
+    /// The database lacks what this dealer has seen. The dealer may have been given the wrong one, so this holds no
+    /// other dealer.
+    Behind,
+    Copy,
+    Elsewhere,
+    /// A restore has ended since this dealer started, so its caches and its log keys are out of date.
+    Released,
+}
+
+impl Hold {
+    pub const fn label(&self) -> &'static str {
+        match self {
+            Hold::Lost(_) => "lost",
+            Hold::Behind => "behind",
+            Hold::Copy => "copy",
+            Hold::Elsewhere => "elsewhere",
+            Hold::Released => "released",
+        }
+    }
+}
+
+impl fmt::Display for Hold {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const RESTORE: &str = "list what was lost with `razz-dealer recover --old`, and repeat it with `razz-dealer \
+                               recover --resume`: see docs/operate/restore.md";
+        const MOVE: &str = "If you have moved it and nothing was lost, run `razz-dealer recover --moved`";
+
+        match self {
+            Hold::Lost(cause) => {
+                let cause: String = cause.chars().filter(|c| !c.is_control()).take(MAX_CAUSE_CHARS).collect();
+                write!(f, "the room is held, because its database has gone back ({cause}). To end the hold, {RESTORE}")
+            }
+            Hold::Behind => write!(
+                f,
+                "the room is held, because the database lacks what this dealer has seen. Check that --database names \
+                 the right one. If it is meant to be a new room, or the dealer has seen a rehearsal, delete the \
+                 dealer's witness file. If it was restored, run `razz-dealer recover --hold`, {RESTORE}"
+            ),
+            Hold::Copy => write!(
+                f,
+                "the room is held, because its database is a copy, which may be out of date. {MOVE}. Otherwise, \
+                 {RESTORE}"
+            ),
+            Hold::Elsewhere => write!(
+                f,
+                "the room is held, because no dealer has served its database at this address, so it may be a restored \
+                 copy. {MOVE}. Otherwise, {RESTORE}"
+            ),
+            Hold::Released => {
+                f.write_str("the database was restored while this dealer was running, so it must restart")
+            }
+        }
+    }
+}
+
+/// How the database compares with a dealer's witness.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Comparison {
+    /// The database has all that the witness has seen, or was not compared.
+    Extends,
+    /// The witness is of another room, or from before the last restore.
+    Unrelated,
+    /// The database has lost something. `is_certain` if nothing suggests that the dealer has the wrong database.
+    Lacks { is_certain: bool },
+}
+
+/// What a primary's log has, as far as it matters for a witness.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LogFacts {
+    pub is_empty: bool,
+    pub has_same_first_leaf: bool,
+    pub has_lost_head: bool,
+}
+
+pub(super) fn compare(witness: &Witness, address: &str, stamps: &Stamps, log: LogFacts) -> Comparison {
+    let is_same_address = witness.address == address;
+    // Two rooms can share a key, and with it the witness file.
+    if !(is_same_address || log.has_same_first_leaf) || stamps.last_release() > witness.release {
+        return Comparison::Unrelated;
+    }
+    if !log.has_lost_head && stamps.last_release() == witness.release {
+        return Comparison::Extends;
+    }
+
+    let is_new_room = stamps.is_empty && log.is_empty;
+    Comparison::Lacks { is_certain: is_same_address && !is_new_room }
+}
+
+/// What a running dealer has accepted so far.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Served {
+    pub release: Option<Micros>,
+    /// Whether it has accepted a primary. Its address is then the room's, even if it could not store its stamp.
+    pub has_had_primary: bool,
+}
+
+/// Returns why a dealer must not serve. `served` is `None` until it has accepted the database once.
+pub(super) fn judge(stamps: &Stamps, comparison: Comparison, served: Option<Served>) -> Option<Hold> {
+    if let Some(cause) = &stamps.lost {
+        return Some(Hold::Lost(cause.clone()));
+    }
+    if served.is_some_and(|served| stamps.last_release() > served.release) {
+        return Some(Hold::Released);
+    }
+
+    // A standby gets no stamps, so its address proves nothing.
+    let checks_address = !stamps.instance.is_standby && !served.is_some_and(|served| served.has_had_primary);
+    match comparison {
+        Comparison::Lacks { is_certain: true } => Some(Hold::Lost("it lacks what a dealer has seen".to_owned())),
+        Comparison::Lacks { is_certain: false } => Some(Hold::Behind),
+        _ if stamps.is_copy => Some(Hold::Copy),
+        _ if stamps.is_elsewhere && checks_address => Some(Hold::Elsewhere),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::stamps::Instance;
+
+    const INTACT: LogFacts = LogFacts { is_empty: false, has_same_first_leaf: true, has_lost_head: false };
+    const SHORTER: LogFacts = LogFacts { has_lost_head: true, ..INTACT };
+    const OTHER_ROOM: LogFacts = LogFacts { has_same_first_leaf: false, ..SHORTER };
+    const EMPTY: LogFacts = LogFacts { is_empty: true, ..OTHER_ROOM };
+
+    fn released(times: &[i64]) -> Stamps {
+        Stamps { releases: times.iter().copied().map(Micros).collect(), ..Stamps::default() }
+    }
+
+    #[test]
+    fn only_a_witness_of_the_same_database_holds_other_dealers() {
+        let witness = Witness { address: "here".to_owned(), release: Some(Micros(5)), ..Witness::default() };
+        let no_stamps = Stamps { is_empty: true, ..Stamps::default() };
+        let cases = [
+            ("here", released(&[5]), INTACT, None),
+            ("there", released(&[5]), INTACT, None),
+            ("here", released(&[5]), SHORTER, Some("lost")),
+            ("there", released(&[5]), SHORTER, Some("behind")),
+            ("here", released(&[5]), OTHER_ROOM, Some("lost")),
+            ("there", released(&[]), OTHER_ROOM, None),
+            ("here", no_stamps.clone(), EMPTY, Some("behind")),
+            ("here", no_stamps, SHORTER, Some("lost")),
+            ("here", released(&[5, 6]), SHORTER, None),
+            ("here", released(&[4]), INTACT, Some("lost")),
+            ("there", released(&[]), INTACT, Some("behind")),
+        ];
+
+        for (address, stamps, log, expected) in cases {
+            let hold = judge(&stamps, compare(&witness, address, &stamps, log), None);
+
+            assert_eq!(hold.as_ref().map(Hold::label), expected, "{address}, {stamps:?}, {log:?}");
+        }
+    }
+
+    #[test]
+    fn a_witness_never_clears_a_suspicion() {
+        let copy = Stamps { is_copy: true, ..Stamps::default() };
+        let elsewhere = Stamps { is_elsewhere: true, ..Stamps::default() };
+        let standby = Stamps { instance: Instance { is_standby: true, ..Instance::default() }, ..elsewhere.clone() };
+        let served = |has_had_primary| Some(Served { release: None, has_had_primary });
+        let cases = [
+            (copy.clone(), None, Some(Hold::Copy)),
+            (copy, served(true), Some(Hold::Copy)),
+            (elsewhere.clone(), None, Some(Hold::Elsewhere)),
+            (elsewhere.clone(), served(false), Some(Hold::Elsewhere)),
+            (elsewhere, served(true), None),
+            (standby, None, None),
+            (released(&[5]), None, None),
+            (released(&[5]), served(true), Some(Hold::Released)),
+        ];
+
+        for (stamps, served, expected) in cases {
+            assert_eq!(judge(&stamps, Comparison::Extends, served), expected, "{stamps:?}, {served:?}");
+        }
+    }
+}
