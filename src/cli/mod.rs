@@ -22,6 +22,7 @@ mod office;
 mod output;
 mod parse;
 mod play;
+mod progress;
 mod serve;
 mod shell;
 mod signals;

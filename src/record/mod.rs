@@ -21,7 +21,7 @@ pub use crate::ledger::Seq;
 
 pub use decode::{InvalidRecordField, RecordError};
 pub(crate) use format::Record;
-pub(crate) use request_hashes::{payment_hash, request_hash, seizure_hash, seizure_staff_hash};
+pub(crate) use request_hashes::{SEIZURE_REFERENCE, payment_hash, request_hash, seizure_hash, seizure_staff_hash};
 
 /// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
 pub const FORMAT: u32 = 5;

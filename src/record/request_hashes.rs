@@ -5,6 +5,9 @@ use sha2::{Digest, Sha256};
 use super::{RequestHash, WalletRecord};
 use crate::ledger::{Transfer, TransferKind};
 
+/// The reference of every seizure. The player can read it, so it names neither the case nor the reason.
+pub(crate) const SEIZURE_REFERENCE: &str = "seizure";
+
 /// Hashes the verb and the fields of a request, each prefixed with its length. The viewer of the response is not
 /// hashed, because a retry may specify a different viewer.
 pub(crate) fn request_hash(verb: &str, fields: &[&[u8]]) -> RequestHash {

@@ -17,6 +17,7 @@ mod lists;
 mod locks;
 mod log;
 mod log_audit;
+pub(crate) mod loss;
 mod migrations;
 pub(crate) mod months;
 mod parts;

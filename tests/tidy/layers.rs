@@ -19,11 +19,11 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "routes",
     ]),
     ("src/cli", &[
-        "exit", "files named output signals bytes console_server", "args", "admin audit lab office play serve",
+        "exit", "files named output signals bytes console_server", "args progress", "admin audit lab office play serve",
         "Cli Command", "help", "parse shell",
     ]),
     ("src/store/postgres", &[
-        "clock error settings values warnings", "link", "schema", "migrate notify read write", "PostgresStore",
+        "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
         "catch_up deck_keys log reports row_audit staff store tournaments wallet_lists webhooks",
     ]),
 ];

@@ -11,13 +11,10 @@ use crate::dealer::state::State;
 use crate::dealer::view::WalletResponse;
 use crate::engine::{Chips, PlayerId};
 use crate::ledger::{Transfer, TransferKind};
-use crate::record::{seizure_hash, seizure_staff_hash};
+use crate::record::{SEIZURE_REFERENCE, seizure_hash, seizure_staff_hash};
 use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
 use crate::store::{Epoch, StoreError, StoredWallet};
 use crate::telemetry;
-
-/// The reference of every seizure. The player can read it, so it names neither the case nor the reason.
-const REFERENCE: &str = "seizure";
 
 struct Seizure<'a> {
     withdrawal: Transfer,
@@ -43,7 +40,7 @@ impl Dealer {
         }
 
         let mut withdrawal = Transfer::for_wallet(wallet_key, chips, TransferKind::Withdrawal);
-        withdrawal.reference = Some(REFERENCE.into());
+        withdrawal.reference = Some(SEIZURE_REFERENCE.into());
         let mut request = context.staff_request(StaffKind::Seize, withdrawal.player.as_str(), reason, case_id);
         request.hash = seizure_staff_hash(&withdrawal, stored_case_id(case_id), reason).to_vec();
         let seizure = Seizure { withdrawal, request, context };

@@ -4,9 +4,9 @@
 //! schema and runs the migrations.
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
-//! `schema`; then `migrate`, `notify`, `read` and `write`; then [`PostgresStore`], with its traits in `store`,
-//! `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `stamps`, `tournaments`, `wallet_lists` and
-//! `webhooks`.
+//! `schema`; then `migrate`, `notify`, `read`, `snapshot` and `write`; then [`PostgresStore`], with its traits in
+//! `store`, `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `stamps`, `tournaments`, `wallet_lists`
+//! and `webhooks`.
 
 mod catch_up;
 mod clock;
@@ -21,6 +21,7 @@ mod reports;
 mod row_audit;
 mod schema;
 mod settings;
+pub(super) mod snapshot;
 mod staff;
 mod stamps;
 mod store;

@@ -68,7 +68,7 @@ fn base_options(path: &Path) -> SqliteConnectOptions {
 
 /// Returns the options for a reader. Uses `query_only`, because a `read_only` connection cannot remove the `-wal` and
 /// `-shm` files when it is the last to close.
-fn reader_options(path: &Path) -> SqliteConnectOptions {
+pub(super) fn reader_options(path: &Path) -> SqliteConnectOptions {
     base_options(path).pragma("query_only", "ON").busy_timeout(READER_BUSY_TIMEOUT)
 }
 

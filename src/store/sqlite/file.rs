@@ -115,7 +115,7 @@ pub(crate) fn is_blank(path: &Path) -> bool {
 
 /// Rejects a truncated file in the two cases that SQLite would hide. SQLite deletes the write-ahead log of an empty
 /// file, and pads a partial page with zeros.
-fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
+pub(super) fn check_not_truncated(path: &Path) -> Result<(), StoreError> {
     let bytes = std::fs::metadata(path).map_or(0, |file| file.len());
     let damaged = |what: &str| StoreError::Corrupt(format!("{what}; restore the database from a backup"));
     if has_wal(path) {

@@ -23,6 +23,7 @@ mod reports;
 mod row_audit;
 mod rows;
 mod schema;
+pub(super) mod snapshot;
 mod staff;
 mod stamps;
 mod tables;

@@ -1,5 +1,6 @@
 //! `razz-dealer recover`: lists open hands, settles those that are due, and prepares a restored database.
 
+mod list;
 mod shared;
 
 use anyhow::{Context, anyhow};
@@ -53,6 +54,8 @@ pub(in crate::cli) struct Options {
     void_dealt_before: Option<Time>,
     #[command(flatten)]
     stop: StopArgs,
+    #[command(flatten)]
+    list: list::ListArgs,
 }
 
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -106,15 +109,25 @@ pub struct RecoverArgs {
 /// # Errors
 /// If the database cannot be opened, or fails.
 pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
-    run_with(&Options { common: args.clone(), void_dealt_before: None, stop: StopArgs::default() }).await
+    run_with(&Options {
+        common: args.clone(),
+        void_dealt_before: None,
+        stop: StopArgs::default(),
+        list: list::ListArgs::default(),
+    })
+    .await
 }
 
 /// Like [`run`], but with all command-line options.
 pub(in crate::cli) async fn run_with(
-    Options { common: args, void_dealt_before, stop }: &Options,
+    Options { common: args, void_dealt_before, stop, list }: &Options,
 ) -> anyhow::Result<u8> {
     let stop = stop.build_request()?;
     let url = DatabaseUrl::parse(&args.database)?;
+    if list.old.is_some() {
+        return list::run(list, &url, &args.postgres).await;
+    }
+
     let world = World::system();
     let keys = match deck_keys::available_keys(&url, &args.keys)? {
         Some(keys) => keys,

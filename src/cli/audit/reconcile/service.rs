@@ -5,9 +5,9 @@ use anyhow::Context;
 use super::Options;
 use super::checkpoints::Checkpoints;
 use super::outcome::CheckOutcome;
-use super::progress::ProgressMeter;
 use super::serious_warnings::ReportedWarnings;
 use super::unfinished::explain_failure;
+use crate::cli::progress::ProgressMeter;
 use crate::client::{self, Address, Client};
 use crate::pb;
 

@@ -1,0 +1,85 @@
+//! A line of the list, which is a JSON request with its method, original caller and original time.
+
+use jiff::Timestamp;
+use serde::Serialize;
+
+use crate::history::rfc3339;
+use crate::record::Micros;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+pub(super) enum Call {
+    Deposit,
+    Withdraw,
+    SeizeChips,
+    SuspendPlayer,
+    ReinstatePlayer,
+    RevokeTokens,
+    RestoreTokens,
+    PauseTournament,
+    ResumeTournament,
+    LeaveSeat,
+}
+
+/// The fields that a call does not have are empty, and are not printed.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Line {
+    pub call: Call,
+    #[serde(skip_serializing_if = "is_default")]
+    pub player_id: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub name: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub table_id: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub currency: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub amount: u64,
+    #[serde(skip_serializing_if = "is_default")]
+    pub reference: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub case_id: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub reason: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub block_withdrawals: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    pub allow_no_wallet: bool,
+    pub request_id: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub by: String,
+    #[serde(serialize_with = "serialize_time")]
+    pub time: Micros,
+}
+
+impl Line {
+    pub fn new(call: Call, request_id: String, by: String, time: Micros) -> Line {
+        Line {
+            call,
+            player_id: String::new(),
+            name: String::new(),
+            table_id: String::new(),
+            currency: String::new(),
+            amount: 0,
+            reference: String::new(),
+            case_id: String::new(),
+            reason: String::new(),
+            block_withdrawals: false,
+            allow_no_wallet: false,
+            request_id,
+            by,
+            time,
+        }
+    }
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// Always writes six decimals, so that times can be compared as text. Only a damaged time can be out of range.
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "what serde passes")]
+fn serialize_time<S: serde::Serializer>(time: &Micros, serializer: S) -> Result<S::Ok, S::Error> {
+    let text = Timestamp::from_microsecond(time.0).map_or_else(|_| rfc3339(*time), |time| format!("{time:.6}"));
+    serializer.serialize_str(&text)
+}

@@ -1,0 +1,148 @@
+//! `razz-dealer recover --old`: lists the departures, staff records and payments that a restore has lost.
+
+mod audit;
+mod departures;
+mod levels;
+mod line;
+mod order;
+mod requests;
+mod tables;
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, ensure};
+
+use crate::cli::args::database::{check_readable, postgres_settings, warn_about_url};
+use crate::cli::exit::CLEAN;
+use crate::cli::output::warn;
+use crate::config::{DatabaseUrl, PostgresConfig};
+use crate::engine::Currency;
+use crate::os;
+use crate::record::Micros;
+use crate::store::loss::RecordReader;
+use crate::text::{escape_for_terminal, escape_json};
+use crate::world::World;
+use line::Line;
+
+const SAME_DATABASE: &str = "the old and the restored database are the same. Give --old the database that the backup \
+    has replaced, and --database the one that you have loaded it into";
+
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(super) struct ListArgs {
+    /// Print a JSON request for each staff record and payment that this database has, but the restored one lacks. Then
+    /// audit the restored one. Neither is changed. The format and the password's sources are those of --database.
+    #[arg(long, value_name = "URL", requires = "departure_choice")]
+    pub old: Option<String>,
+    /// With --old, also list the players who left a cash table in these currencies, where '' is the default one. Never
+    /// name the currency of a seamless wallet, which would pay the stacks twice.
+    #[arg(long, value_name = "CURRENCY", num_args = 1.., group = "departure_choice", requires = "old")]
+    departures: Vec<String>,
+    /// With --old, list no departures, so that every player keeps the seat of the backup.
+    #[arg(long, group = "departure_choice", requires = "old")]
+    no_departures: bool,
+}
+
+/// Prints the list on standard output, and what its reviewer must know on standard error. No line is printed until both
+/// databases have been read.
+pub(super) async fn run(args: &ListArgs, restored: &DatabaseUrl, postgres: &PostgresConfig) -> anyhow::Result<u8> {
+    let old = DatabaseUrl::parse(args.old.as_deref().unwrap_or_default()).context("--old")?;
+    // The error does not quote the value, which may be a misplaced URL with a password.
+    let currencies: BTreeSet<&str> = args.departures.iter().map(String::as_str).collect();
+    let are_valid = currencies.iter().all(|name| Currency::new(name).is_some());
+    ensure!(are_valid, "--departures: expected currencies separated by spaces, each of {}", Currency::EXPECTED);
+
+    let mut notes = Vec::new();
+    let lines = Box::pin(read_list(&old, restored, postgres, &currencies, &mut notes)).await;
+    for line in &lines.context("nothing was listed")? {
+        say!("{}", escape_json(&serde_json::to_string(line)?));
+    }
+    for note in &notes {
+        warn(note);
+    }
+
+    audit::audit_and_summarise(restored, postgres).await;
+    Ok(CLEAN)
+}
+
+async fn read_list(
+    old: &DatabaseUrl,
+    restored: &DatabaseUrl,
+    postgres: &PostgresConfig,
+    currencies: &BTreeSet<&str>,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<Line>> {
+    let (mut old, mut restored) = open_both(old, restored, postgres, notes).await?;
+    let staff = old.lost_staff_records(&mut restored).await?;
+    let tables = tables::read_occupied_tables(&mut restored, notes).await?;
+
+    // Departures come first, because even an earlier withdrawal needs their chips if it paid out lost winnings.
+    let mut lines = Vec::new();
+    if !currencies.is_empty() {
+        departures::check_currencies(&mut old, currencies).await?;
+        lines = departures::find_lost_departures(&mut old, &mut restored, &tables, currencies, notes).await?;
+    }
+
+    let payments = old.compare_payments(&mut restored).await?;
+    old.finish().await?;
+    restored.finish().await?;
+
+    lines.extend(requests::build_lines(&staff, payments.lost, notes)?);
+    notes.extend(levels::describe_running_levels(&tables, Micros(World::system().now())));
+    if payments.added > 0 {
+        notes.push(format!(
+            "payments that only the restored database has: {}. Unless they were booked after the restore or failover, \
+             the old database is incomplete or belongs to another room",
+            payments.added
+        ));
+    }
+    Ok(lines)
+}
+
+/// Opens the old and the restored database, and fails if they are one database under any two names.
+async fn open_both(
+    old: &DatabaseUrl,
+    restored: &DatabaseUrl,
+    postgres: &PostgresConfig,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<(RecordReader, RecordReader)> {
+    if let (DatabaseUrl::Sqlite(old), DatabaseUrl::Sqlite(restored)) = (old, restored) {
+        ensure!(os::path_id(old).is_none_or(|id| Some(id) != os::path_id(restored)), SAME_DATABASE);
+    }
+
+    warn_about_url(old);
+    let mut old = open("old", old, postgres).await?;
+    let mut restored = open("restored", restored, postgres).await?;
+
+    if let Some(identity) = old.postgres_identity().await? {
+        let other = restored.postgres_identity().await?;
+        ensure!(other.is_none_or(|other| other.database != identity.database), SAME_DATABASE);
+        if identity.is_standby {
+            notes.push(
+                "the old database is a standby, so it may lack the latest commits. If it follows the restored \
+                 database, as after Patroni has rewound it, it no longer has what was lost"
+                    .to_owned(),
+            );
+        }
+    }
+    Ok((old, restored))
+}
+
+async fn open(role: &str, url: &DatabaseUrl, postgres: &PostgresConfig) -> anyhow::Result<RecordReader> {
+    let name = format!("the {role} database {url}");
+    Ok(match url {
+        DatabaseUrl::Postgres(url) => RecordReader::open_postgres(name, &postgres_settings(url, postgres)).await?,
+        DatabaseUrl::Sqlite(path) => {
+            check_readable(path).context(name.clone())?;
+            RecordReader::open_sqlite(name, path).await?
+        }
+    })
+}
+
+/// Returns the player and the currency. Unlike `PlayerId`, this accepts a damaged key, so that its line is listed.
+fn split_wallet_key(key: &str) -> (&str, &str) {
+    key.split_once(' ').unwrap_or((key, ""))
+}
+
+fn quote(text: &str) -> String {
+    format!("'{}'", escape_for_terminal(text))
+}

@@ -1,0 +1,164 @@
+//! Turns lost staff records and payments into lines. A seizure has one of each, which are joined into a single line.
+
+use std::collections::BTreeMap;
+
+use super::super::shared::LOST_HANDS_WARNING;
+use super::line::{Call, Line};
+use super::order::{ContradictoryOrder, merge_streams};
+use super::{quote, split_wallet_key};
+use crate::record::{SEIZURE_REFERENCE, WalletRecord, payment_hash};
+use crate::store::loss::Payment;
+use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord, StaffRequest, unnamed_case_id};
+
+/// Returns the lines in the order in which they must be repeated. `staff` must be oldest first. Adds to `notes` what
+/// the reviewer must know.
+pub(super) fn build_lines(
+    staff: &[StaffRecord],
+    mut payments: Vec<Payment>,
+    notes: &mut Vec<String>,
+) -> Result<Vec<Line>, ContradictoryOrder> {
+    let mut lines: Vec<Line> = staff.iter().filter_map(staff_line).collect();
+    let counts = format!("lost staff records: {}, lost payments: {}", lines.len(), payments.len());
+    let mut streams = vec![(0..lines.len()).collect()];
+
+    let seizures = lines.iter().enumerate().filter(|(_, line)| line.call == Call::SeizeChips);
+    let mut unmatched: BTreeMap<_, _> = seizures.map(|(index, line)| (seizure_key(line), index)).collect();
+    payments.sort_by(|one, other| (&one.wallet, one.seq).cmp(&(&other.wallet, other.seq)));
+    for wallet in payments.chunk_by(|one, other| one.wallet == other.wallet) {
+        streams.push(wallet.iter().map(|payment| add_payment(payment, &mut lines, &mut unmatched, notes)).collect());
+    }
+
+    for &index in unmatched.values() {
+        notes.push(format!(
+            "{} has no lost withdrawal. If it took chips that are now back, add its \"amount\" and \"currency\". \
+             Otherwise delete its line",
+            name_seizure(&lines[index])
+        ));
+    }
+    if lines.iter().any(|line| line.call == Call::SeizeChips) {
+        notes.push(LOST_HANDS_WARNING.to_owned());
+    }
+    notes.extend(describe_lost_stop(staff));
+    notes.push(counts);
+
+    merge_streams(&lines, &streams)
+}
+
+/// Returns `None` for a stop of play and its end, because only the last step of a restore may resume play.
+fn staff_line(record: &StaffRecord) -> Option<Line> {
+    let request = &record.request;
+    let line = |call| Line {
+        reason: request.reason.clone(),
+        ..Line::new(call, request.id.clone(), request.caller.clone(), record.at)
+    };
+    let for_player = |call| Line { player_id: request.subject.clone(), case_id: case_id(request), ..line(call) };
+    let for_caller = |call| Line { name: request.subject.clone(), ..line(call) };
+    let for_table = |call| Line { table_id: request.subject.clone(), ..line(call) };
+
+    Some(match request.kind {
+        // The backup may be older than the player's first deposit.
+        StaffKind::Suspend | StaffKind::Freeze => Line {
+            block_withdrawals: request.kind == StaffKind::Freeze,
+            allow_no_wallet: true,
+            ..for_player(Call::SuspendPlayer)
+        },
+        StaffKind::Reinstate => for_player(Call::ReinstatePlayer),
+        StaffKind::Seize => for_player(Call::SeizeChips),
+        StaffKind::Revoke => for_caller(Call::RevokeTokens),
+        StaffKind::Restore => for_caller(Call::RestoreTokens),
+        StaffKind::Pause => for_table(Call::PauseTournament),
+        StaffKind::Resume => for_table(Call::ResumeTournament),
+        StaffKind::Stop | StaffKind::Reopen => return None,
+    })
+}
+
+/// Names the record's case, because a request without an ID could open or select another one.
+fn case_id(request: &StaffRequest) -> String {
+    // Without an ID, such a suspension opens the same case again, and the platform's own retry of it still matches.
+    let has_opened_unnamed_case = request.kind.is_suspension() && request.case_id == unnamed_case_id(&request.id);
+    match request.case_id.as_str() {
+        _ if has_opened_unnamed_case => String::new(),
+        "" => SHARED_CASE.to_owned(),
+        id => id.to_owned(),
+    }
+}
+
+fn describe_lost_stop(staff: &[StaffRecord]) -> Option<String> {
+    let mut requests = staff.iter().map(|record| &record.request);
+    let last = requests.rfind(|request| matches!(request.kind, StaffKind::Stop | StaffKind::Reopen))?;
+    (last.kind == StaffKind::Stop).then(|| {
+        let reason = quote(&last.reason);
+        format!("play was stopped in the old database, with the reason {reason}. Resolve it before you resume play")
+    })
+}
+
+/// Adds a line for the payment, or adds its amount to the line of its seizure's staff record. Returns the line's index.
+/// `unmatched` has the lines of the seizures whose withdrawals have not been found yet.
+fn add_payment(
+    payment: &Payment,
+    lines: &mut Vec<Line>,
+    unmatched: &mut BTreeMap<(String, String), usize>,
+    notes: &mut Vec<String>,
+) -> usize {
+    let record = WalletRecord::decode(&payment.bytes).ok();
+    if !record.as_ref().is_some_and(|record| matches_row(record, payment)) {
+        let (request_id, wallet) = (quote(&payment.request_id), quote(&payment.wallet));
+        notes.push(format!("the payment {request_id} of {wallet} is damaged. Check its line"));
+    }
+
+    let mut line = payment_line(payment, record.as_ref());
+    let key = seizure_key(&line);
+    if line.call == Call::Withdraw && is_seizure(record.as_ref(), unmatched.contains_key(&key)) {
+        if let Some(index) = unmatched.remove(&key) {
+            (lines[index].amount, lines[index].currency) = (line.amount, line.currency);
+            return index;
+        }
+
+        line = Line { call: Call::SeizeChips, reference: String::new(), ..line };
+        let seizure = name_seizure(&line);
+        notes.push(format!("{seizure} has no lost staff record. Add its \"caseId\" and \"reason\" to its line"));
+    }
+
+    lines.push(line);
+    lines.len() - 1
+}
+
+fn payment_line(payment: &Payment, record: Option<&WalletRecord>) -> Line {
+    let (player, currency) = split_wallet_key(&payment.wallet);
+    let call = if payment.amount > 0 { Call::Deposit } else { Call::Withdraw };
+    let caller = record.map(|record| record.origin.caller.clone()).unwrap_or_default();
+    Line {
+        player_id: player.to_owned(),
+        currency: currency.to_owned(),
+        amount: payment.amount.unsigned_abs(),
+        reference: record.and_then(|record| record.transfer.reference.as_deref()).unwrap_or_default().to_owned(),
+        ..Line::new(call, payment.request_id.clone(), caller, payment.stored_at)
+    }
+}
+
+fn matches_row(record: &WalletRecord, payment: &Payment) -> bool {
+    let transfer = &record.transfer;
+    let amount = if transfer.kind.is_gain() { transfer.chips.units() } else { -transfer.chips.units() };
+    amount == payment.amount
+        && transfer.wallet().as_str() == payment.wallet
+        && record.origin.request_id == payment.request_id
+}
+
+/// Decides by the request hash. Any withdrawal can have a seizure's reference, and staff records are unsigned, so these
+/// two count only if the record is damaged.
+fn is_seizure(withdrawal: Option<&WalletRecord>, has_staff_record: bool) -> bool {
+    let Some(record) = withdrawal else { return has_staff_record };
+    if record.origin.request_hash == payment_hash(&record.transfer) {
+        return false;
+    }
+    record.is_seizure() || has_staff_record || record.transfer.reference.as_deref() == Some(SEIZURE_REFERENCE)
+}
+
+/// Returns what the two records of a seizure have in common.
+fn seizure_key(line: &Line) -> (String, String) {
+    (line.player_id.clone(), line.request_id.clone())
+}
+
+fn name_seizure(line: &Line) -> String {
+    format!("the seizure {} of {}", quote(&line.request_id), quote(&line.player_id))
+}
