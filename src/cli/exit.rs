@@ -24,7 +24,7 @@ pub(super) struct RewordedError {
 }
 
 /// Returns whether the database or its setup must be fixed first, so that a retry would not help.
-const fn is_permanent(error: &StoreError) -> bool {
+pub(super) const fn is_permanent(error: &StoreError) -> bool {
     use StoreError::{Corrupt, KeyRetired, NewerFormat, NotCashier, NotMigrated, Unusable};
     matches!(error, Corrupt(_) | KeyRetired | NewerFormat { .. } | NotCashier | NotMigrated { .. } | Unusable(_))
 }

@@ -1,6 +1,6 @@
 //! Checks a dealer's health with `grpc.health.v1`.
 
-use anyhow::ensure;
+use anyhow::bail;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -11,6 +11,9 @@ use tonic_health::pb::health_client::HealthClient;
 
 use super::{Address, Tls};
 use crate::pb::dealer_service_server::SERVICE_NAME;
+
+/// The header in which a dealer says that it is starting, or why it is held.
+const NOT_READY_HEADER: &str = "razz-not-ready-bin";
 
 /// Whether to check a dealer's liveness or its readiness.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -37,8 +40,13 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
     let mut client = HealthClient::new(endpoint.connect().await?);
     let response = client.check(HealthCheckRequest { service: service.to_owned() }).await?;
     let status = response.get_ref().status();
-    ensure!(status == ServingStatus::Serving, "the service reports the status {}", status.as_str_name());
-    Ok(())
+    if status == ServingStatus::Serving {
+        return Ok(());
+    }
+
+    let why = response.metadata().get_bin(NOT_READY_HEADER).and_then(|why| why.to_bytes().ok());
+    let why = why.map(|why| format!(": {}", String::from_utf8_lossy(&why))).unwrap_or_default();
+    bail!("the service reports the status {}{why}", status.as_str_name())
 }
 
 /// A verifier that accepts every certificate, for calling a dealer at an address that its certificate does not list,

@@ -37,6 +37,8 @@ mod steps;
 mod suggestions;
 mod verify;
 
+use std::sync::{Arc, OnceLock};
+
 use jiff::tz::TimeZone;
 
 use crate::client::Pool;
@@ -52,11 +54,20 @@ pub(crate) struct Console {
     pub roles: &'static [(&'static str, &'static [Role])],
     pub access: Access,
     /// The keys used to verify evidence.
-    pub verifier_keys: Vec<Verifier>,
+    pub verifier_keys: LateKeys,
     /// The time zone in which the console shows and parses all times and dates.
     pub time_zone: TimeZone,
     pub world: World,
 }
+
+impl Console {
+    pub fn verifier_keys(&self) -> &[Verifier] {
+        self.verifier_keys.get().map_or(&[], Vec::as_slice)
+    }
+}
+
+/// Verifier keys that can be set while the console serves, because a held dealer does not know them yet.
+pub(crate) type LateKeys = Arc<OnceLock<Vec<Verifier>>>;
 
 /// The console's access control mode. In any mode but `Tokens`, the console must listen on loopback.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -1,12 +1,15 @@
 //! Assembles the server from the listener, the layers and the services.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::ensure;
+use futures_util::future::maybe_done;
 use tokio::net::TcpListener;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
+use tonic::service::Routes;
 use tonic_web::GrpcWebLayer;
 use tower::ServiceBuilder;
 use tower::layer::layer_fn;
@@ -17,6 +20,8 @@ use super::layers::budget::BudgetLayer;
 use super::layers::catch_panic::CatchPanic;
 use super::layers::confirm::Confirm;
 use super::layers::decode::Decode;
+use super::layers::gate::{Closed, Gate, Gated};
+use super::layers::late::{LateServices, Services};
 use super::layers::limits::{Allowances, CallerLimits};
 use super::layers::probes::Probes;
 use super::layers::protocols::Protocols;
@@ -26,10 +31,16 @@ use super::net::admission::Limits;
 use super::net::http::Transport;
 use super::net::listener::{self, ConnectionLimits};
 use super::net::tls::{Tls, TlsFiles};
+use super::services::health::{self, Health};
 use super::{services, status};
 use crate::dealer::Dealer;
 use crate::loopback::is_loopback_address;
 use crate::store::Writable;
+use crate::telemetry::Gauges;
+
+/// For this long, connections stay in the listener's queue while the dealer starts. So a probe that is sent right after
+/// an ordinary start gets "ready".
+const ORDINARY_START: Duration = Duration::from_secs(1);
 
 /// The limits and protocols for incoming connections.
 #[derive(Clone, Debug)]
@@ -169,61 +180,149 @@ pub(crate) async fn serve_calls(
     incoming: Incoming,
     dealer: Arc<Dealer>,
     writable: Option<Arc<dyn Writable>>,
-    mut stop: BoxFuture<()>,
+    stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
-    incoming.check_callers()?;
-
-    // Load these before serving. Otherwise a restarted dealer would accept a revoked token, omit a stop from its views,
-    // or show the wrong tournament level.
-    let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&incoming.callers)));
-    let startup = futures_util::future::join3(
-        revocations.load_revocations(),
-        dealer.load_clocks_and_play_status(),
-        services::health::check_readiness_at_startup(&dealer, writable.as_deref()),
-    );
-    let is_ready = tokio::select! {
-        biased;
-        (.., is_ready) = startup => is_ready,
-        () = &mut stop => return Ok(()),
+    let server = Server::new(&incoming).await?;
+    let run_dealer = async {
+        server.open(dealer, writable).await?.await;
+        Ok(())
     };
+    tokio::select! {
+        () = server.listen(incoming, stop) => Ok(()),
+        ended = run_dealer => ended,
+    }
+}
 
-    let (reporter, health) = tonic_health::server::health_reporter();
-    services::health::set_initial_health(&reporter, &dealer, is_ready).await;
-    let routes = services::build_routes(&dealer, Arc::clone(&revocations), health)?;
-    let stop = services::health::report_health(stop, reporter.clone(), Arc::clone(&dealer), writable, is_ready);
+/// A server that answers probes before it has a dealer. Calls wait until [`Server::open`] has finished, or are refused.
+/// Clones share their state.
+#[derive(Clone)]
+pub(crate) struct Server {
+    callers: Arc<Callers>,
+    health: Health,
+    gate: Gate,
+    services: LateServices,
+}
 
-    let origins = Arc::clone(&incoming.web_origins);
-    let callers = Arc::clone(&incoming.callers);
-    callers.publish_expiry_metrics();
-    let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
-    let web = !origins.is_empty();
-    let json = incoming.accepts_json;
-    let is_local_only = callers.is_local_only;
-    let can_fail_over = dealer.store().parts().link().is_some();
+impl Server {
+    /// # Errors
+    /// If the listener is not on loopback, and [`Incoming::with_callers`] has not said who may call.
+    pub async fn new(incoming: &Incoming) -> anyhow::Result<Server> {
+        incoming.check_callers()?;
 
+        let (health, routes) = Health::new().await;
+        let gate = Gate::starting();
+        let services = LateServices::new(gate.clone(), add_inner_layers(routes, None));
+        Ok(Server { callers: Arc::clone(&incoming.callers), health, gate, services })
+    }
+
+    /// Serves connections until `stop` completes, and then lets the calls in progress finish.
+    pub async fn listen(&self, incoming: Incoming, stop: BoxFuture<()>) {
+        self.callers.publish_expiry_metrics();
+        let transport = self.build_transport(&incoming);
+
+        let mut stop = pin!(maybe_done(async {
+            stop.await;
+            self.gate.give_up_start();
+            self.health.stop().await;
+        }));
+        tokio::select! {
+            () = self.gate.wait_for_start(ORDINARY_START) => {}
+            () = stop.as_mut() => {}
+        }
+        tokio::select! {
+            () = incoming.serve(transport, stop) => {}
+            () = self.callers.watch_keys() => {}
+        }
+    }
+
+    /// Loads the dealer's state, however long that takes, and then passes calls to it. Returns a future that keeps
+    /// the readiness and the revocations up to date, and never completes.
+    pub async fn open(
+        &self,
+        dealer: Arc<Dealer>,
+        writable: Option<Arc<dyn Writable>>,
+    ) -> anyhow::Result<BoxFuture<()>> {
+        // Load these before serving. Otherwise a restarted dealer would accept a revoked token, omit a stop from its
+        // views, or show the wrong tournament level.
+        let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::clone(&self.callers)));
+        let (.., is_ready) = futures_util::future::join3(
+            revocations.load_revocations(),
+            dealer.load_clocks_and_play_status(),
+            health::check_readiness_at_startup(&dealer, writable.as_deref()),
+        )
+        .await;
+
+        let routes = services::build_routes(&dealer, Arc::clone(&revocations))?;
+        let can_fail_over = dealer.store().parts().link().is_some();
+        self.services.bind(add_inner_layers(routes, can_fail_over.then_some(&dealer)));
+        if dealer.is_sandbox() {
+            self.health.add_sandbox().await;
+        }
+        self.health.set_ready(is_ready).await;
+        self.gate.open();
+
+        let health = self.health.clone();
+        Ok(Box::pin(async move {
+            tokio::join!(health::monitor_database(&health, &dealer, writable.as_deref(), is_ready), revocations.run());
+        }))
+    }
+
+    pub fn is_starting(&self) -> bool {
+        matches!(self.gate.why_closed(), Some(Closed::Starting))
+    }
+
+    /// Refuses all calls with `ROOM_HELD`, and ends all streams. Drop the future from [`Server::open`] first.
+    pub async fn hold(&self, why: String) {
+        self.gate.close(Closed::Held(why));
+        Gauges::set_held(true);
+        self.health.set_ready(false).await;
+    }
+
+    /// Lets calls wait for the start again. This is only for a hold that came before [`Server::open`].
+    pub fn end_hold(&self) {
+        self.gate.close(Closed::Starting);
+        Gauges::set_held(false);
+    }
+
+    fn build_transport(&self, incoming: &Incoming) -> Transport {
+        let origins = &incoming.web_origins;
+        let limits = incoming.settings.allowances.map(|allowances| Arc::new(CallerLimits::new(allowances)));
+        let web = !origins.is_empty();
+        let json = incoming.accepts_json;
+        let is_local_only = self.callers.is_local_only;
+
+        let service = ServiceBuilder::new()
+            .layer_fn(|inner| Probes {
+                inner,
+                health: self.health.reporter.clone(),
+                gate: self.gate.clone(),
+                is_local_only,
+            })
+            // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
+            // translates gRPC-Web may forward the `Origin` header.
+            .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(origins)))))
+            .layer(option_layer(web.then(|| cors::build_cors_layer(origins))))
+            .layer(Protocols { web, json })
+            .layer(option_layer(web.then(|| (layer_fn(cors::TextModeService), GrpcWebLayer::new()))))
+            .layer(MapResponseLayer::new(|response: Response<_>| response.map(Body::new)))
+            .layer(observe::ObserveLayer)
+            .layer_fn(|inner| Gated { inner, gate: self.gate.clone() })
+            .layer(KeyRefreshLayer(Arc::clone(&self.callers)))
+            .layer(AccessLayer(Arc::clone(&self.callers)))
+            .layer(BudgetLayer(limits))
+            .service(self.services.clone());
+        Transport::new(CatchPanic(service))
+    }
+}
+
+/// Adds the layers that come after the limits. With a dealer, its reads are confirmed.
+fn add_inner_layers(routes: Routes, dealer: Option<&Arc<Dealer>>) -> Services {
     let service = ServiceBuilder::new()
-        .layer_fn(|inner| Probes { inner, health: reporter.clone(), is_local_only })
-        // If only gRPC is enabled, origins are not checked: a page cannot send gRPC directly, and a proxy that
-        // translates gRPC-Web may forward the `Origin` header.
-        .layer(option_layer((web || json).then(|| cors::OriginLayer(Arc::clone(&origins)))))
-        .layer(option_layer(web.then(|| cors::build_cors_layer(&origins))))
-        .layer(Protocols { web, json })
-        .layer(option_layer(web.then(|| (layer_fn(cors::TextModeService), GrpcWebLayer::new()))))
-        .layer(MapResponseLayer::new(|response: Response<_>| response.map(Body::new)))
-        .layer(observe::ObserveLayer)
-        .layer(KeyRefreshLayer(Arc::clone(&callers)))
-        .layer(AccessLayer(Arc::clone(&callers)))
-        .layer(BudgetLayer(limits))
-        .layer(option_layer(can_fail_over.then(|| layer_fn(|inner| Confirm { inner, dealer: Arc::clone(&dealer) }))))
+        .layer(option_layer(dealer.map(|dealer| layer_fn(|inner| Confirm { inner, dealer: Arc::clone(dealer) }))))
         .layer(MapResponseLayer::new(status::add_error_reason))
         .layer_fn(Decode)
         .service(routes.prepare());
-
-    tokio::select! {
-        () = incoming.serve(Transport::new(CatchPanic(service)), stop) => Ok(()),
-        () = callers.watch_keys() => Ok(()),
-        () = revocations.run() => Ok(()),
-    }
+    Services::new(service)
 }
 
 #[cfg(test)]

@@ -58,9 +58,14 @@ pub struct Gauges {
 }
 
 static IS_READY: AtomicBool = AtomicBool::new(false);
+static IS_HELD: AtomicBool = AtomicBool::new(false);
 static IS_PLAY_STOPPED: AtomicBool = AtomicBool::new(false);
 
 impl Gauges {
+    pub(crate) fn set_held(is_held: bool) {
+        IS_HELD.store(is_held, Ordering::Relaxed);
+    }
+
     pub(crate) fn set_play_stopped(is_stopped: bool) {
         IS_PLAY_STOPPED.store(is_stopped, Ordering::Relaxed);
     }
@@ -234,6 +239,8 @@ fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
 
     let about = "1 while the database responds and accepts writes, otherwise 0.";
     gauge(metric::READY, "{dealer}", about, |_| Some(IS_READY.load(Ordering::Relaxed).into()));
+    let about = "1 while this dealer is held, because its database has gone back or may have, otherwise 0.";
+    gauge(metric::ROOM_HELD, "{hold}", about, |_| Some(IS_HELD.load(Ordering::Relaxed).into()));
     let about = "1 while staff have stopped play at all tables, otherwise 0.";
     gauge(metric::PLAY_STOPPED, "{stop}", about, |_| Some(IS_PLAY_STOPPED.load(Ordering::Relaxed).into()));
     let about = "When the TLS certificate expires, in seconds since 1970.";

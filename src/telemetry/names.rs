@@ -34,6 +34,7 @@ pub(super) mod metric {
     pub const CACHE_SIZE: &str = "razz.cache.size";
     pub const CACHE_TABLES: &str = "razz.cache.tables";
     pub const READY: &str = "razz.ready";
+    pub const ROOM_HELD: &str = "razz.room.held";
     pub const PLAY_STOPPED: &str = "razz.play.stopped";
     pub const RAKE: &str = "razz.rake";
     pub const SETTLEMENTS_FAILED: &str = "razz.settlements.failed";

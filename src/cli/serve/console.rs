@@ -16,8 +16,7 @@ use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
 use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
 use crate::config::{ServeConfig, parse_listen_address, parse_log_filter, parse_switch};
-use crate::console::{Access, Console};
-use crate::evidence::Verifier;
+use crate::console::{Access, Console, LateKeys};
 use crate::grpc::{PageServer, ROLES, TlsFiles};
 use crate::input;
 use crate::loopback::is_loopback_address;
@@ -121,7 +120,7 @@ pub(in crate::cli) async fn run(args: ConsoleArgs) -> anyhow::Result<u8> {
     let stop = stop_signal()?;
     say!("The console is at {}", bound.url);
     process::report_started();
-    bound.serve(verifier_keys, args.time_zone, stop).await;
+    bound.serve(Arc::new(verifier_keys.into()), args.time_zone, stop).await;
     telemetry.end().await;
     Ok(CLEAN)
 }
@@ -197,7 +196,7 @@ impl BoundConsole {
         Ok(BoundConsole { url, site: PageServer::new(listener, max_connections).with_tls(tls)?, pool, access })
     }
 
-    pub async fn serve(self, verifier_keys: Vec<Verifier>, zone: Option<TimeZone>, stop: impl Future<Output = ()>) {
+    pub async fn serve(self, verifier_keys: LateKeys, zone: Option<TimeZone>, stop: impl Future<Output = ()>) {
         let BoundConsole { site, pool, access, .. } = self;
         let time_zone = zone.unwrap_or_else(zone::system_zone);
         let console = Console { pool, roles: ROLES, access, verifier_keys, time_zone, world: World::system() };

@@ -47,7 +47,7 @@ pub(super) fn ignore_hangup() -> std::io::Result<()> {
     signals::ignore_hangup_in_service(|line| tracing::warn!("{line}"))
 }
 
-/// Tells systemd that the server listens. It must not wait for readiness, because a dealer on a standby is never ready.
+/// Tells systemd that the start is over. It must not wait for readiness, because a dealer on a standby is never ready.
 pub(super) fn report_started() {
     if let Err(error) = os::report_started() {
         tracing::warn!(%error, "cannot tell systemd that the start has succeeded");

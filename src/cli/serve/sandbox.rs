@@ -14,7 +14,7 @@ use clap::{Arg, Args, FromArgMatches};
 use serde_json::Value;
 use tokio::sync::oneshot;
 
-use super::{bind_listeners, checks, process, serve_console_until, webhooks};
+use super::{checks, listeners, process, webhooks};
 use crate::cli::exit::{CLEAN, UNAVAILABLE};
 use crate::cli::output;
 use crate::cli::signals::stop_signal;
@@ -111,7 +111,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
     let stop = stop_signal()?;
     let mut hangup = SignalListener::new(Signal::Hangup)?;
 
-    let (incoming, address, console) = bind_listeners(&config, callers).await?;
+    let (incoming, address, console) = listeners::bind(&config, callers).await?;
     let store = open_temporary_store().await?;
     let (dealer, key) = temporary_dealer(Arc::clone(&store)).await?;
     let _webhooks = webhooks::start(&args.webhooks, receivers, dealer.log()).await?;
@@ -133,7 +133,7 @@ pub(in crate::cli) async fn run(args: &SandboxArgs) -> anyhow::Result<u8> {
         () = wait_for_stdin_close(), if args.until_stdin_closes => CLEAN,
         served = calls => served.map(|()| UNAVAILABLE)?,
         () = dealer.run_jobs() => UNAVAILABLE,
-        () = serve_console_until(console, vec![key], pending()) => UNAVAILABLE,
+        () = listeners::serve_console_until(console, Arc::new(vec![key].into()), pending()) => UNAVAILABLE,
     };
     telemetry::report_all_left_out_lines();
     if code != CLEAN {

@@ -8,6 +8,7 @@ use crate::client::{InvalidField, Problem};
 const REASON_MESSAGES: &[(&str, &str)] = &[
     ("REQUEST_ID_REUSED", "This form was already carried out, with other values. Open a new one."),
     ("DATABASE_UNAVAILABLE", "The dealer cannot use its database. Try again in a moment."),
+    ("ROOM_HELD", "The room is closed until an operator has checked its database. The dealer's log says what to do."),
     ("OUTCOME_UNKNOWN", "The dealer's answer was lost. What you asked for may have been done."),
     ("OVERLOADED CONFLICT KEY_RETIRED", "The dealer cannot do this just now. Try again in a moment."),
     ("RANDOMNESS_UNAVAILABLE", "The dealer gets no random numbers, so it cannot shuffle. Try again later."),

@@ -44,7 +44,7 @@ pub fn form_button(page: &PageContext, method: &str, form: &str, label: &str, va
 /// Returns the URL of the players' page, with the house's verifier keys in the fragment.
 pub fn verify_url(console: &Console) -> String {
     let keys: Vec<String> =
-        console.verifier_keys.iter().map(|key| encode_query(&[("key", &key.to_string())])).collect();
+        console.verifier_keys().iter().map(|key| encode_query(&[("key", &key.to_string())])).collect();
     if keys.is_empty() { "/verify".to_owned() } else { format!("/verify#{}", keys.join("&")) }
 }
 

@@ -28,7 +28,7 @@ pub async fn verify_hand(page: &PageContext, hand: &pb::Hand) -> Verdict {
         return Verdict::Missing("a hand has evidence once it is over".to_owned());
     }
     match downloads::fetch_evidence(page, hand).await {
-        Ok(file) => verify_file(file, hand, &page.console.verifier_keys),
+        Ok(file) => verify_file(file, hand, page.console.verifier_keys()),
         Err(problem) if matches!(&problem.reason[..], "RECORD_DAMAGED" | "LOG_FORKED") => {
             Verdict::Invalid(problem.message)
         }

@@ -162,7 +162,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
 
 pub async fn render_checkpoint(page: &PageContext) -> PageResult<Markup> {
     let newest = call!(page, log.get_checkpoint(pb::GetCheckpointRequest::default()))?;
-    let keys = &page.console.verifier_keys;
+    let keys = page.console.verifier_keys();
     let is_signed = newest.checkpoint.parse::<Checkpoint>().is_ok_and(|note| note.verify(keys).is_ok());
     Ok(html! {
         @if keys.is_empty() { p.notice.warn { "Its signature is not checked: the console has no verifier key." } }

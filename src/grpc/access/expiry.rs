@@ -56,6 +56,7 @@ impl CredentialExpiry {
 
 pin_project! {
     /// A response body that ends early if its `CredentialExpiry` fires.
+    #[derive(Default)]
     pub(in crate::grpc) struct ExpiringBody<B> {
         #[pin]
         inner: B,

@@ -39,6 +39,10 @@ const SPREAD_STEP_MS: u64 = 763;
 pub(in crate::grpc) struct EndedByOutage(Arc<AtomicBool>);
 
 impl EndedByOutage {
+    pub fn set(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+
     pub fn is_set(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
@@ -101,7 +105,13 @@ impl Gate {
         if is_unavailable(headers) {
             return Ok(());
         }
-        self.reads.confirm(self.dealer.store()).await
+        self.reads.confirm(self.dealer.store()).await?;
+
+        // The reads may have reached a server that has gone back.
+        match self.dealer.guard() {
+            Some(guard) => guard.admit().await,
+            None => Ok(()),
+        }
     }
 }
 
@@ -157,10 +167,17 @@ impl GatedStream {
         let frame = tokio::select! {
             biased;
             () = interruption => end_with(&status::link_interrupted()),
-            frame = confirmed_frame => frame.unwrap_or_else(|_| Some(end_with(&status::link_interrupted())))?,
+            frame = confirmed_frame => frame.unwrap_or_else(|error| Some(end_with(&watch_end_status(error))))?,
         };
         ended.0.store(is_unavailable(frame.trailers_ref()), Ordering::Relaxed);
         Some(frame)
+    }
+}
+
+fn watch_end_status(error: StoreError) -> Status {
+    match error {
+        StoreError::RoomHeld(why) => status::room_held(why),
+        _ => status::link_interrupted(),
     }
 }
 

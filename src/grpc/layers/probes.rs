@@ -15,6 +15,7 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_server::Health;
 use tonic_health::server::{HealthReporter, HealthService};
 
+use super::gate::{Closed, Gate};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::peer::Peer;
 use crate::loopback::is_local_request;
@@ -24,6 +25,7 @@ use crate::pb;
 pub(in crate::grpc) struct Probes<S> {
     pub inner: S,
     pub health: HealthReporter,
+    pub gate: Gate,
     /// Whether the dealer rejects calls through a proxy. It is then not ready for a probe through one either.
     pub is_local_only: bool,
 }
@@ -47,11 +49,14 @@ async fn is_serving(health: HealthReporter, service: &str) -> bool {
     checked.is_ok_and(|checked| checked.get_ref().status() == ServingStatus::Serving)
 }
 
-fn build_response(is_serving: bool, has_body: bool) -> Response<Body> {
-    let (status, text) =
-        if is_serving { (StatusCode::OK, "SERVING\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "NOT_SERVING\n") };
+fn build_response(is_serving: bool, closed: Option<Closed>, has_body: bool) -> Response<Body> {
+    let (status, text) = match (is_serving, closed) {
+        (true, _) => (StatusCode::OK, "SERVING\n".to_owned()),
+        (false, None) => (StatusCode::SERVICE_UNAVAILABLE, "NOT_SERVING\n".to_owned()),
+        (false, Some(closed)) => (StatusCode::SERVICE_UNAVAILABLE, format!("NOT_SERVING\n{closed}\n")),
+    };
 
-    let mut response = Response::new(if has_body { Body::new(text.to_owned()) } else { Body::empty() });
+    let mut response = Response::new(if has_body { Body::new(text) } else { Body::empty() });
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain; charset=utf-8"));
     response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
@@ -80,7 +85,9 @@ where
         let is_readiness = !service.is_empty();
         let is_rejected = is_readiness && self.is_local_only && !is_local_request(request.uri(), request.headers());
         let (health, has_body) = (self.health.clone(), request.method() != Method::HEAD);
-        let answer = async move { Ok(build_response(!is_rejected && is_serving(health, service).await, has_body)) };
+        let closed = self.gate.why_closed().filter(|_| !is_rejected);
+        let answer =
+            async move { Ok(build_response(!is_rejected && is_serving(health, service).await, closed, has_body)) };
         Either::Right(answer.boxed())
     }
 }

@@ -5,11 +5,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
+use tonic::service::Routes;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
 use crate::dealer::Dealer;
+use crate::grpc::net::memory::MAX_REQUEST_BYTES;
 use crate::ledger::TableId;
 use crate::pb;
 use crate::store::{LinkFault, StoreError, Writable};
@@ -65,41 +68,54 @@ fn log_not_ready(fault: LinkFault) {
     tracing::warn!(error = fault.into_cause(), "the database {problem}, so this dealer is not ready");
 }
 
-/// Sets the status of every service. Call this before accepting connections, or the first probe may find no status.
-pub(in crate::grpc) async fn set_initial_health(reporter: &HealthReporter, dealer: &Dealer, is_ready: bool) {
-    reporter.set_service_status(PROCESS, ServingStatus::Serving).await;
-    set_readiness(reporter, if is_ready { ServingStatus::Serving } else { ServingStatus::NotServing }).await;
-    if dealer.is_sandbox() {
-        reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
+/// The statuses that the health checks report. Clones share their state.
+#[derive(Clone)]
+pub(in crate::grpc) struct Health {
+    pub reporter: HealthReporter,
+    /// Whether the shutdown has begun, after which no status changes.
+    is_stopping: Arc<Mutex<bool>>,
+}
+
+impl Health {
+    /// Returns the statuses, and the routes that report them. The process is live, and the services are not ready.
+    pub async fn new() -> (Health, Routes) {
+        let (reporter, service) = tonic_health::server::health_reporter();
+        let routes = Routes::new(service.max_decoding_message_size(MAX_REQUEST_BYTES));
+        let health = Health { reporter, is_stopping: Arc::default() };
+        health.set_ready(false).await;
+        (health, routes)
+    }
+
+    pub async fn add_sandbox(&self) {
+        self.reporter.set_service_status(pb::sandbox_service_server::SERVICE_NAME, ServingStatus::Serving).await;
+    }
+
+    pub async fn set_ready(&self, is_ready: bool) {
+        let is_stopping = self.is_stopping.lock().await;
+        let is_ready = is_ready && !*is_stopping;
+
+        Gauges::set_ready(is_ready);
+        let status = if is_ready { ServingStatus::Serving } else { ServingStatus::NotServing };
+        for service in SERVICES {
+            self.reporter.set_service_status(service, status).await;
+        }
+    }
+
+    /// Reports `NotServing` for the process and all services, from now on.
+    pub async fn stop(&self) {
+        *self.is_stopping.lock().await = true;
+        self.reporter.set_service_status(PROCESS, ServingStatus::NotServing).await;
+        self.set_ready(false).await;
     }
 }
 
-/// Reports the health of the process and the database until `stop` completes, and then reports `NotServing`.
-pub(in crate::grpc) async fn report_health(
-    stop: impl Future<Output = ()>,
-    reporter: HealthReporter,
-    dealer: Arc<Dealer>,
-    writable: Option<Arc<dyn Writable>>,
+/// Polls the database and updates the health of the services. `is_ready` is their state at the start. Never returns.
+pub(in crate::grpc) async fn monitor_database(
+    health: &Health,
+    dealer: &Dealer,
+    writable: Option<&dyn Writable>,
     is_ready: bool,
 ) {
-    tokio::select! {
-        () = stop => {}
-        () = monitor_database(&reporter, &dealer, writable.as_deref(), is_ready) => {}
-    }
-
-    reporter.set_service_status(PROCESS, ServingStatus::NotServing).await;
-    set_readiness(&reporter, ServingStatus::NotServing).await;
-}
-
-async fn set_readiness(reporter: &HealthReporter, status: ServingStatus) {
-    Gauges::set_ready(status == ServingStatus::Serving);
-    for service in SERVICES {
-        reporter.set_service_status(service, status).await;
-    }
-}
-
-/// Polls the database and updates the health of the services. `is_ready` is their state at the start.
-async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: Option<&dyn Writable>, is_ready: bool) {
     let mut failures = 0_u32;
     let mut logged = (!is_ready).then_some(REJECTS_WRITES);
 
@@ -108,7 +124,7 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
         let Err(fault) = check_database(dealer, writable).await else {
             if logged.take().is_some() {
                 tracing::info!("the database has recovered, and this dealer is ready");
-                set_readiness(reporter, ServingStatus::Serving).await;
+                health.set_ready(true).await;
             }
             failures = 0;
             continue;
@@ -121,7 +137,7 @@ async fn monitor_database(reporter: &HealthReporter, dealer: &Dealer, writable: 
 
         let problem = describe_problem(&fault);
         if logged.replace(problem) != Some(problem) {
-            set_readiness(reporter, ServingStatus::NotServing).await;
+            health.set_ready(false).await;
             log_not_ready(fault);
         }
         // A dealer on a standby is never ready, but its streams work.

@@ -22,7 +22,6 @@ mod watch;
 use std::sync::Arc;
 
 use tonic::service::Routes;
-use tonic_health::pb::health_server::{Health, HealthServer};
 
 pub(crate) use direct::InProcessApi;
 
@@ -42,12 +41,8 @@ use crate::pb::staff_service_server::StaffServiceServer;
 use crate::pb::table_service_server::TableServiceServer;
 use crate::pb::wallet_service_server::WalletServiceServer;
 
-/// Builds the routes of all services, including health checks and reflection.
-pub(super) fn build_routes(
-    dealer: &Arc<Dealer>,
-    revocations: Arc<RevocationPoller>,
-    health: HealthServer<impl Health>,
-) -> anyhow::Result<Routes> {
+/// Builds the routes of all services, including reflection but without health checks.
+pub(super) fn build_routes(dealer: &Arc<Dealer>, revocations: Arc<RevocationPoller>) -> anyhow::Result<Routes> {
     const LIMIT: usize = MAX_REQUEST_BYTES;
     let reflection = || {
         let builder = tonic_reflection::server::Builder::configure()
@@ -64,7 +59,7 @@ pub(super) fn build_routes(
 
     let shared = || Arc::clone(dealer);
     let staff = staff::StaffApi { dealer: shared(), revocations };
-    let mut routes = Routes::new(health.max_decoding_message_size(LIMIT));
+    let mut routes = Routes::default();
     if dealer.is_sandbox() {
         routes = routes
             .add_service(SandboxServiceServer::new(sandbox::SandboxApi(shared())).max_decoding_message_size(LIMIT));

@@ -24,7 +24,9 @@ impl From<DealerError> for Status {
         });
 
         let is_fault = matches!(parts.code, Code::Internal | Code::DataLoss | Code::Unavailable);
-        if is_fault && !matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet)) {
+        let is_routine = matches!(error, DealerError::Closed | DealerError::Log(LogError::NotLoggedYet));
+        // `serve` logs a hold once.
+        if is_fault && !is_routine && parts.reason != ErrorReason::RoomHeld {
             outages::log_error_throttled(parts.reason, &message);
         }
 
@@ -142,9 +144,9 @@ fn store_error_parts(error: &StoreError) -> StatusParts {
         StoreError::Unreachable(_)
         | StoreError::Busy
         | StoreError::Held
-        | StoreError::RoomHeld(_)
         | StoreError::NotMigrated { .. }
         | StoreError::Unusable(_) => unavailable(ErrorReason::DatabaseUnavailable),
+        StoreError::RoomHeld(_) => unavailable(ErrorReason::RoomHeld),
         StoreError::KeyRetired => unavailable(ErrorReason::KeyRetired),
         StoreError::OutcomeUnknown => unavailable(ErrorReason::OutcomeUnknown),
         StoreError::NotCashier => StatusParts::failed_precondition(ErrorReason::NotCashier),

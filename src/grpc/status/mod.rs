@@ -220,6 +220,17 @@ pub(super) fn stream_closed(evicted_for: Option<Limit>) -> Status {
     parts.with_logged_cause("CONNECTION_LIMIT").retry_after(RETRY_DELAY).into_status(message)
 }
 
+/// Returns the status for a call to a dealer that has not loaded its state.
+pub(super) fn not_started(message: String) -> Status {
+    let parts = StatusParts::new(Code::Unavailable, ErrorReason::DatabaseUnavailable);
+    parts.with_logged_cause("NOT_STARTED").into_status(message)
+}
+
+/// Returns the status for a call to a held dealer. The message says why it is held, and what to run.
+pub(super) fn room_held(message: String) -> Status {
+    StatusParts::new(Code::Unavailable, ErrorReason::RoomHeld).into_status(message)
+}
+
 /// Returns the final status of a watch stream that may be out of date.
 pub(super) fn link_interrupted() -> Status {
     let message = "this dealer's database is unavailable, or has restarted or failed over: resume the stream, at \

@@ -43,14 +43,14 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
         pool: Pool::new(api_listener.local_addr()?.into()),
         roles: grpc::ROLES,
         access: Access::Demo { player: VISITOR.to_owned() },
-        verifier_keys: dealer.log().verifiers().cloned().collect(),
+        verifier_keys: Arc::new(dealer.log().verifiers().cloned().collect::<Vec<_>>().into()),
         time_zone: zone::system_zone(),
         world,
     };
 
     say!("\nOpen in your browser: http://{}/\n", console_listener.local_addr()?);
     say!("Dealer (gRPC): {}", api_listener.local_addr()?);
-    for key in &console.verifier_keys {
+    for key in console.verifier_keys() {
         say!("Verifier key: {key}");
     }
     let address = api_listener.local_addr()?;
