@@ -213,6 +213,30 @@ tests:
           - {labels: '{alertname="RazzLogLags", namespace="no-key"}', value: 1}
           - {labels: '{alertname="RazzLogNotSigned", namespace="unstarted"}', value: 1}
 
+  - name: a hold has one alert, which ends with it
+    interval: 1m
+    input_series:
+      - {series: 'up{job="razz-dealer", instance="a"}', values: 1x30}
+      - {series: 'up{job="razz-dealer", instance="b"}', values: 1x30}
+      - {series: 'razz_room_held{job="razz-dealer", instance="a"}', values: 1x19 0x10}
+      - {series: 'razz_room_held{job="razz-dealer", instance="b"}', values: 1x19 0x10}
+      - {series: 'razz_ready{job="razz-dealer", instance="a"}', values: 0x19 1x10}
+      - {series: 'razz_ready{job="razz-dealer", instance="b"}', values: 0x19 1x10}
+      # One dealer has started held, and the other was running.
+      - {series: 'razz_hands_open{job="razz-dealer", instance="a"}', values: _x20 0x10}
+      - {series: 'razz_hands_open{job="razz-dealer", instance="b"}', values: 0x30}
+      - series: 'rpc_server_call_duration_seconds_count{job="razz-dealer", rpc_method="DealerService/Act",
+          error_type="UNAVAILABLE"}'
+        values: 0+100x19 1900x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="RazzRoomHeld"}', value: 1}
+      - expr: ALERTS
+        eval_time: 22m
+        exp_samples: []
+
   - name: a stop has one alert, which ends when play resumes
     interval: 1m
     input_series:

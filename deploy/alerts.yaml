@@ -18,9 +18,20 @@ groups:
           summary: The dealer {{ $labels.instance }} does not answer. The others do its work.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzdealerdown
 
+      # A hold silences the alerts about the database and about failed calls, which would name the wrong cause.
+      - alert: RazzRoomHeld
+        expr: count by (namespace) (razz_room_held{job="razz-dealer"} == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The database has gone back, or may have. The number of dealers that refuse all calls is {{ $value }}.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzroomheld
+
       # A dealer reports its open hands only while the database answers.
       - alert: RazzDatabaseUnreachable
-        expr: up{job="razz-dealer"} == 1 unless on (job, instance) razz_hands_open
+        expr: |
+          up{job="razz-dealer"} == 1 unless on (job, instance) razz_hands_open
+          unless on (job, instance) razz_room_held == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -29,7 +40,9 @@ groups:
 
       # A dealer that is not ready gets no calls, so none fail.
       - alert: RazzDatabaseTakesNoWrites
-        expr: razz_ready{job="razz-dealer"} == 0 and on (job, instance) razz_hands_open
+        expr: |
+          razz_ready{job="razz-dealer"} == 0 and on (job, instance) razz_hands_open
+          unless on (job, instance) razz_room_held == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -52,6 +65,7 @@ groups:
             job="razz-dealer", rpc_method!~".*/Watch.*"}[5m])) > 0.01
           and sum by (namespace) (increase(rpc_server_call_duration_seconds_count{
             job="razz-dealer", rpc_method!~".*/Watch.*", error_type!~"|UNIMPLEMENTED"}[5m])) > 10
+          unless max by (namespace) (max_over_time(razz_room_held{job="razz-dealer"}[5m])) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
