@@ -206,8 +206,13 @@ impl ServeProcess {
         ServeProcess::spawn(command(&["serve", "--listen", "127.0.0.1:0", "--database", &url, "--log-json"]))
     }
 
-    /// Spawns `command`, which must log JSON, and waits until the process logs its address.
-    pub fn spawn(mut command: Command) -> ServeProcess {
+    /// Spawns `command`, which must log JSON, and waits until the process serves or is held.
+    pub fn spawn(command: Command) -> ServeProcess {
+        ServeProcess::spawn_until(command, &["serving", "held"])
+    }
+
+    /// Like [`ServeProcess::spawn`], but waits until the process logs its address with one of these messages.
+    pub fn spawn_until(mut command: Command, messages: &[&str]) -> ServeProcess {
         let mut child = command.spawn().expect("serve starts");
         let log = BufReader::new(child.stderr.take().expect("piped"));
         let output = Arc::new(Mutex::new(String::new()));
@@ -223,7 +228,7 @@ impl ServeProcess {
         serve.addr = eventually_blocking(TIMEOUT, "the address of serve", || {
             let has_ended = reader.is_finished();
             let log = serve.log();
-            address_in_log(&log).ok_or(log).inspect_err(|log| assert!(!has_ended, "serve ended: {log}"))
+            address_in_log(&log, messages).ok_or(log).inspect_err(|log| assert!(!has_ended, "serve ended: {log}"))
         });
         serve
     }
@@ -311,9 +316,10 @@ impl Drop for ServeProcess {
 }
 
 /// Finds the listening address in a dealer's JSON log.
-fn address_in_log(log: &str) -> Option<SocketAddr> {
+fn address_in_log(log: &str, messages: &[&str]) -> Option<SocketAddr> {
     let mut lines = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
-    lines.find_map(|line| Some(line["fields"]["address"].as_str()?.parse().expect("an address")))
+    let line = lines.find(|line| messages.iter().any(|message| line["fields"]["message"] == *message))?;
+    Some(line["fields"]["address"].as_str()?.parse().expect("an address"))
 }
 
 /// Returns a free address for a process that cannot use port 0. No other test in this run gets the same port, and the

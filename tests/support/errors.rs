@@ -6,6 +6,8 @@ use tonic_types::StatusExt;
 
 /// The call has changed nothing, and may be retried.
 pub const DATABASE_UNAVAILABLE: &str = "Unavailable DATABASE_UNAVAILABLE";
+/// The dealer is held, and the call has changed nothing.
+pub const ROOM_HELD: &str = "Unavailable ROOM_HELD";
 /// The command may have taken effect.
 pub const OUTCOME_UNKNOWN: &str = "Unavailable OUTCOME_UNKNOWN";
 /// The command has taken effect, but its result could not be read.

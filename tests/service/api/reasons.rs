@@ -21,13 +21,14 @@ use super::malformed_requests;
 
 /// The reasons that other tests cover, because they need a stream, a database fault, an archive, a lost key, a signed
 /// log, an upgrade, a tournament, a cut, a sandbox or another role.
-const TESTED_ELSEWHERE: [&str; 26] = [
+const TESTED_ELSEWHERE: [&str; 27] = [
     "NOT_AUTHENTICATED",
     "NOT_ALLOWED",
     "RESUME_TOKEN_INVALID",
     "READER_TOO_SLOW",
     "STREAM_CLOSED",
     "DATABASE_UNAVAILABLE",
+    "ROOM_HELD",
     "OUTCOME_UNKNOWN",
     "CONFLICT",
     "RECORD_DAMAGED",

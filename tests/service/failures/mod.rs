@@ -4,4 +4,5 @@ mod availability;
 mod crash;
 mod outage;
 mod recover;
+mod serving;
 mod storage;

@@ -68,7 +68,7 @@ pub struct HttpClient(Client<HttpConnector, Body>, SocketAddr);
 #[derive(Debug)]
 pub struct HttpResponse {
     pub status: u16,
-    headers: HeaderMap,
+    pub headers: HeaderMap,
     body: Bytes,
 }
 
