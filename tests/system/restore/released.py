@@ -161,13 +161,15 @@ def one_backup_three_times(server: Node | None) -> None:
 def rehearsal() -> None:
     with Terminal(None) as terminal:
         install(terminal, None, NEWEST)
-        terminal.run("rm tlog.key && sed -i /^tlog-key-file/d razz.toml")
+        (terminal.folder / "tlog.key").unlink()
 
         terminal.load_and_hold()
+        terminal.run(*blocks("Rehearse"))
         terminal.repeat(terminal.list_lost())
 
-        assert terminal.start_dealer(terminal.read("operator.token")).is_stopped()
-    print("ok: a rehearsal needs no log key")
+        dealer = terminal.start_dealer(terminal.read("operator.token"))
+        assert dealer.call("LogService/GetCheckpoint")["checkpoint"]["origin"].startswith("rehearsal.example/")
+    print("ok: a rehearsal needs no real log key")
 
 
 def check(server: Node) -> None:

@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from guest import Failed, Guest
-from room import CLIENT, DEALER, FOLDER, ROOT, TIME_LIMITS, Room, blocks, call, checked, passwords
+from room import CLIENT, DEALER, FOLDER, ROOT, TIME_LIMITS, Room, blocks, call, passwords
 
 # More than a command syncs one by one.
 EXPORTED_HANDS = 110
