@@ -156,7 +156,7 @@ enum Command {
     Reconcile(Box<reconcile::Options>),
     /// Copy an SQLite database while it is in use, and check the copy.
     Backup(admin::backup::BackupArgs),
-    /// List the open hands and settle those that are due. After a restore, also void the unfinished ones.
+    /// Take the steps of a restore, or list the open hands and settle those that are due.
     Recover(recover::Options),
     /// Cancel a hand on a running service, and refund every player's chips.
     Void(void::VoidArgs),

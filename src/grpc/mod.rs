@@ -23,6 +23,7 @@ pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_codes, audit_warning_counts,
     build_feed_response, history_with_actors,
 };
+pub(crate) use layers::connect::json::read::{Members as JsonMembers, read_members as read_json_members};
 pub use layers::limits::{Allowance, Allowances};
 pub use methods::ROLES;
 pub(crate) use net::admission::max_connections_for;
@@ -30,7 +31,7 @@ pub use net::memory::MAX_CONNECTION_BYTES;
 pub use net::tls::TlsFiles;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use server::{Server, serve_calls};
-pub(crate) use services::InProcessApi;
+pub(crate) use services::{Call, InProcessApi, StaffClient};
 pub(crate) use site::PageServer;
 pub use status::DOMAIN;
 

@@ -15,6 +15,7 @@ mod report;
 mod sandbox;
 mod server;
 mod staff;
+mod staff_client;
 mod table;
 mod wallet;
 mod watch;
@@ -24,6 +25,7 @@ use std::sync::Arc;
 use tonic::service::Routes;
 
 pub(crate) use direct::InProcessApi;
+pub(crate) use staff_client::{Call, StaffClient};
 
 use super::access::RevocationPoller;
 use super::net::memory::MAX_REQUEST_BYTES;

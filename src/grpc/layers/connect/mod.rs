@@ -4,7 +4,7 @@
 //! and the whole response. The request's body is left to the innermost layer, `decode`.
 
 mod error;
-pub(super) mod json;
+pub(in crate::grpc) mod json;
 mod request;
 mod response;
 

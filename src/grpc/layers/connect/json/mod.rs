@@ -1,6 +1,6 @@
 //! Protobuf's JSON mapping, for requests and for responses.
 
-pub(in crate::grpc::layers) mod read;
+pub(in crate::grpc) mod read;
 pub(super) mod write;
 
 use std::sync::LazyLock;

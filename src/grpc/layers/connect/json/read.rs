@@ -16,7 +16,7 @@ use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
 use tonic::{Code, Status};
 
-use super::RESUME_TOKEN;
+use super::{DESCRIPTORS, RESUME_TOKEN};
 use crate::grpc::convert::{BadRequest, to_snake_case};
 use crate::grpc::status;
 
@@ -27,6 +27,9 @@ const EMPTY_OBJECT: &str = "an empty object is {}, not [] (in PHP, write new std
 const MAX_NAME_CHARS: usize = 64;
 /// The bound below which rounding in a floating-point parser cannot turn one integer into another.
 const MAX_EXACT_FLOAT: f64 = 1e15;
+
+/// The members of an object, including duplicates, with their values as text.
+pub type Members<'a> = Vec<(String, &'a RawValue)>;
 
 /// Parses a request, and returns it as protobuf. If `resume_token` is set, it replaces the request's token.
 pub fn to_proto(descriptor: &MessageDescriptor, text: &[u8], resume_token: Option<String>) -> Result<Vec<u8>, Status> {
@@ -51,6 +54,18 @@ pub fn to_proto(descriptor: &MessageDescriptor, text: &[u8], resume_token: Optio
     Ok(message.encode_to_vec())
 }
 
+/// Returns the members of a value, or `None` if it is not an object.
+pub fn read_members(value: &RawValue) -> Option<Members<'_>> {
+    value.deserialize_map(MembersVisitor).ok()
+}
+
+/// Reads `members` as the API's message `name`, which `T` must represent.
+pub fn to_message<T: Message + Default>(name: &str, members: Members<'_>) -> Result<T, BadRequest> {
+    let unknown = || invalid_field(name, "a message of this API");
+    let descriptor = DESCRIPTORS.get_message_by_name(&format!("razz.dealer.v1.{name}")).ok_or_else(unknown)?;
+    read_object(&descriptor, members, "")?.transcode_to().map_err(|_| unknown())
+}
+
 fn explain_syntax(text: &[u8], error: &serde_json::Error) -> String {
     match text.trim_ascii() {
         [] => "the body is empty; for a request without fields, send {}".to_owned(),
@@ -61,11 +76,10 @@ fn explain_syntax(text: &[u8], error: &serde_json::Error) -> String {
     }
 }
 
-/// Reads the members of an object, including duplicates, and leaves their values as text.
 struct MembersVisitor;
 
 impl<'de> Visitor<'de> for MembersVisitor {
-    type Value = Vec<(String, &'de RawValue)>;
+    type Value = Members<'de>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("an object")
@@ -78,7 +92,7 @@ impl<'de> Visitor<'de> for MembersVisitor {
 
 fn read_object(
     descriptor: &MessageDescriptor,
-    members: Vec<(String, &RawValue)>,
+    members: Members<'_>,
     prefix: &str,
 ) -> Result<DynamicMessage, BadRequest> {
     let mut message = DynamicMessage::new(descriptor.clone());

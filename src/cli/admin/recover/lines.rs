@@ -1,0 +1,176 @@
+//! Reads the operator's list. It refuses whatever could be booked differently from how it reads.
+
+use std::io::{self, Read};
+use std::path::Path;
+
+use anyhow::Context;
+use serde_json::value::RawValue;
+
+use super::level::SetLevel;
+use crate::dealer::InvalidFields;
+use crate::grpc::{Call, JsonMembers, read_json_members};
+use crate::input;
+use crate::text::describe_lookalike;
+
+/// Enough for more than a million requests.
+const MAX_KIB: usize = 256 * 1024;
+
+const SET_LEVEL: &str = "SetLevel";
+
+/// The fields that only tell the reviewer about the original request.
+const NOTES: [&str; 2] = ["by", "time"];
+
+pub(super) struct Line {
+    /// The line's number in the file, starting at 1.
+    pub number: usize,
+    pub action: Action,
+}
+
+#[derive(Debug, PartialEq)]
+pub(super) enum Action {
+    Call(Call),
+    SetLevel(SetLevel),
+}
+
+impl Line {
+    pub fn name(&self) -> &'static str {
+        match &self.action {
+            Action::Call(call) => call.name(),
+            Action::SetLevel(_) => SET_LEVEL,
+        }
+    }
+
+    pub const fn is_seizure(&self) -> bool {
+        matches!(self.action, Action::Call(Call::SeizeChips(_)))
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+enum InvalidLine {
+    #[error("it is not valid JSON at column {column}. {advice}")]
+    Syntax { column: usize, advice: String },
+    #[error("it must be one JSON object")]
+    NotAnObject,
+    #[error("it needs one of these as its \"call\", once: {}, {SET_LEVEL}", Call::NAMES.join(", "))]
+    Call,
+    #[error("the amount {0} must be a whole number in digits only, such as 3000")]
+    Amount(String),
+    #[error("{0}")]
+    Fields(InvalidFields),
+    #[error("{SET_LEVEL} needs a \"currency\", and a \"level\" and \"minutesLeft\" of at least 1: {0}")]
+    Level(serde_json::Error),
+}
+
+/// Reads the whole list from a file, or for `-` from standard input.
+pub(super) fn read_list(path: &Path) -> anyhow::Result<Vec<Line>> {
+    let is_stdin = path == Path::new("-");
+    let source = if is_stdin { "standard input".to_owned() } else { path.display().to_string() };
+    let bytes = if is_stdin { read_stdin() } else { input::read_file_with_limit(path, MAX_KIB) };
+    let text = bytes.and_then(input::decode_text).with_context(|| format!("cannot read the list from {source}"))?;
+
+    let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
+    lines
+        .map(|(number, line)| {
+            let action = parse_line(line).with_context(|| format!("nothing was changed: line {number} of {source}"))?;
+            Ok(Line { number, action })
+        })
+        .collect()
+}
+
+fn read_stdin() -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    let mut input = io::stdin().take(MAX_KIB as u64 * 1024);
+    input.read_to_end(&mut bytes)?;
+    if input.limit() == 0 {
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, format!("expected less than {MAX_KIB} KiB")));
+    }
+    Ok(bytes)
+}
+
+fn parse_line(line: &str) -> Result<Action, InvalidLine> {
+    let object: &RawValue = serde_json::from_str(line).map_err(|error| explain_syntax(line, &error))?;
+    let mut members = read_json_members(object).ok_or(InvalidLine::NotAnObject)?;
+    members.retain(|(name, _)| !NOTES.contains(&name.as_str()));
+
+    let calls: JsonMembers = members.extract_if(.., |(name, _)| name == "call").collect();
+    let [(_, call)] = &calls[..] else { return Err(InvalidLine::Call) };
+    let call: String = serde_json::from_str(call.get()).map_err(|_| InvalidLine::Call)?;
+
+    // JSON reads 3.000 as 3, but its author may mean 3000. The API also takes an amount as a string.
+    let is_whole = |amount: &RawValue| amount.get().trim_matches('"').bytes().all(|digit| digit.is_ascii_digit());
+    if let Some((_, amount)) = members.iter().find(|(name, value)| name == "amount" && !is_whole(value)) {
+        return Err(InvalidLine::Amount(amount.get().to_owned()));
+    }
+
+    if call == SET_LEVEL {
+        return SetLevel::from_json(members).map(Action::SetLevel).map_err(InvalidLine::Level);
+    }
+    Call::from_json(&call, members).ok_or(InvalidLine::Call)?.map(Action::Call).map_err(InvalidLine::Fields)
+}
+
+fn explain_syntax(line: &str, error: &serde_json::Error) -> InvalidLine {
+    let value = line.split_once("\"amount\":").map_or("", |(_, value)| value);
+    let number = value.split(|letter: char| !letter.is_ascii_digit() && !", ".contains(letter)).next();
+    let number = number.unwrap_or_default().trim_matches([',', ' ']);
+    if number.contains([',', ' ']) {
+        return InvalidLine::Amount(number.to_owned());
+    }
+
+    let usual = "Each request needs a line of its own, with double quotes, and without comments or trailing commas";
+    InvalidLine::Syntax { column: error.column(), advice: describe_lookalike(line).unwrap_or_else(|| usual.to_owned()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::pb;
+
+    fn withdrawal(fields: &str) -> String {
+        format!(r#"{{"call": "Withdraw", "playerId": "zoe", "requestId": "out", {fields}}}"#)
+    }
+
+    #[test]
+    fn line_becomes_the_request_without_its_notes() {
+        let request = pb::WithdrawRequest {
+            player_id: "zoe".to_owned(),
+            amount: 3000,
+            request_id: "out".to_owned(),
+            ..Default::default()
+        };
+
+        for fields in [r#""amount": 3000, "by": "bank", "time": "yesterday""#, r#""amount": "3000""#] {
+            let action = parse_line(&withdrawal(fields)).expect("a valid line");
+
+            assert_eq!(action, Action::Call(Call::Withdraw(request.clone())));
+        }
+    }
+
+    #[test]
+    fn ambiguous_or_invalid_line_is_refused_with_its_cause() {
+        let level = |fields: &str| format!(r#"{{"call": "SetLevel", "currency": "cup", {fields}}}"#);
+        let cases = [
+            (withdrawal(r#""amount": 3.000"#), "3.000 must be a whole number"),
+            (withdrawal(r#""amount": "3.000""#), "\"3.000\" must be a whole number"),
+            (withdrawal(r#""amount": 1,500, "currency": """#), "1,500 must be a whole number"),
+            (withdrawal(r#""amount": 1 500"#), "1 500 must be a whole number"),
+            (withdrawal(r#""amount": 3e3"#), "3e3 must be a whole number"),
+            (withdrawal(r#""amount": 3000, "amount": 3"#), "amount: expected only one value"),
+            (withdrawal(r#""amount": 3, "player_id": "max""#), "player_id: expected only one value"),
+            (withdrawal(r#""amount": 3, "curency": "play""#), "curency: expected a known field"),
+            (withdrawal(r#""amount": 3, "call": "Deposit""#), "as its \"call\", once"),
+            (withdrawal(r#""amount": 3,"#), "trailing commas"),
+            (withdrawal("“amount”: 3"), "a typographic quote"),
+            (r#"{"call": "ResumePlay", "requestId": "early"}"#.to_owned(), "one of these as its \"call\""),
+            (format!("[{}]", withdrawal(r#""amount": 3"#)), "one JSON object"),
+            (level(r#""level": 1, "minutesLeft": 0"#), "expected a nonzero"),
+            (level(r#""level": 1, "minutesLeft": 1, "level": 2"#), "duplicate field"),
+            (level(r#""level": 1, "minutes": 10"#), "unknown field"),
+        ];
+
+        for (line, cause) in cases {
+            let error = parse_line(&line).expect_err("an invalid line").to_string();
+
+            assert!(error.contains(cause), "{line}: {error}");
+        }
+    }
+}
