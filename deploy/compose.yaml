@@ -234,13 +234,13 @@ services:
       deck-key:
         condition: service_completed_successfully
 
-  # Runs only when it is named, as in `docker compose run --rm rotate deck`. It takes the next step of a key's rotation.
-  # Only the owner of the schema may re-encrypt decks.
-  rotate:
+  # Runs only when it is named, as in `docker compose run --rm owner keys rotate deck`. It is for the commands that
+  # change a key file, or need both a key and the owner of the schema.
+  owner:
     <<: *locked-down
-    profiles: [rotate]
+    profiles: [owner]
     build: *build
-    entrypoint: [/usr/local/bin/razz-dealer, keys, rotate]
+    command: [--help]
     ulimits:
       core: 0
     environment:

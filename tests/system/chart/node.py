@@ -98,4 +98,6 @@ def start_node() -> Iterator[Node]:
         try:
             yield Node(Path(folder), url)
         finally:
-            run("tests/postgres", "stop", folder)
+            # A test may have crashed the server.
+            if Path(folder, "data/postmaster.pid").exists():
+                run("tests/postgres", "stop", folder)

@@ -70,13 +70,15 @@ def check_new_log_key(terminal: Terminal, server: Node) -> None:
 
 
 def check_rotation(terminal: Terminal) -> None:
-    """Each run takes one step, and the last one drops the old key."""
-    old_key = terminal.read("keys/razz.key")
+    """The service `owner` can take every step of both rotations, also after a restore."""
+    old_keys = {name: terminal.read(f"keys/{name}") for name in ("razz.key", "log-1.key")}
+    deck = ["rotate deck", "rotate deck --restarted", "rewrap", "rotate deck"]
 
-    for _ in range(3):
-        terminal.run(f"docker compose run --rm rotate deck && {STOP} && {UP}")
+    for step in [*deck, "rotate log", "rotate log"]:
+        terminal.run(f"{STOP} && docker compose run --rm owner keys {step} && {UP}")
 
-    assert old_key not in terminal.read("keys/razz.key")
+    for name, old_key in old_keys.items():
+        assert old_key.splitlines()[0] not in terminal.read(f"keys/{name}"), name
     terminal.run("docker compose run --rm dealer-1 reconcile --check-decks --require-all-decks")
 
 

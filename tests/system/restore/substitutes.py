@@ -74,8 +74,7 @@ def compose_service(name: str, arguments: list[str], has_dependencies: bool = Tr
         if not variable.startswith("OTEL_"):
             filled = re.sub(r"\$\{(\w+).*?\}", lambda found: values[found[1]], str(value or values[variable]))
             env[variable] = outside_container(filled)
-    has_shell = service["build"]["target"] == "setup"
-    entrypoint = ["/bin/sh", "-c"] if has_shell else [BINARY, *service.get("entrypoint", [])[1:]]
+    entrypoint = ["/bin/sh", "-c"] if service["build"]["target"] == "setup" else [BINARY]
     words = arguments or [word.replace("$$", "$") for word in service.get("command", ["serve"])]
     return [*entrypoint, *map(outside_container, words)], env
 
