@@ -33,6 +33,8 @@ pub(crate) struct Stamps {
     pub is_elsewhere: bool,
     /// Whether this store can write, and no stamp has both its address and this run of the server.
     pub needs_stamp: bool,
+    /// Whether this store can add records, but no stamps. A dealer could then play, but could not store a hold.
+    pub lacks_privilege: bool,
     /// When restores have ended a hold, oldest first.
     pub releases: Vec<Micros>,
 }

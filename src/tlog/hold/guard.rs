@@ -64,6 +64,10 @@ impl Guard {
     /// a hold.
     pub async fn check(&self) -> Result<Option<Hold>, StoreError> {
         let inspection = self.inspect_with_witness().await?;
+        if inspection.stamps.lacks_privilege {
+            let advice = "this role may not add stamps: run `razz-dealer migrate` as the schema's owner";
+            return Err(StoreError::Unusable(advice.to_owned()));
+        }
         if inspection.hold.is_none() {
             self.accept(&inspection);
         }

@@ -50,7 +50,7 @@ impl fmt::Display for Hold {
                 f,
                 "the room is held, because the database lacks what this dealer has seen. Check that --database names \
                  the right one. If it is meant to be a new room, or the dealer has seen a rehearsal, delete the \
-                 dealer's witness file. If it was restored, run `razz-dealer recover --hold`, {RESTORE}"
+                 dealer's witness file, and restart it. If it was restored, run `razz-dealer recover --hold`, {RESTORE}"
             ),
             Hold::Copy => write!(
                 f,

@@ -2,6 +2,7 @@
 
 mod availability;
 mod crash;
+mod false_holds;
 mod outage;
 mod recover;
 mod serving;

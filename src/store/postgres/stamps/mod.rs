@@ -24,29 +24,23 @@ impl FromRow<'_, PgRow> for Instance {
     }
 }
 
-pub(super) struct StampsRow {
-    stamps: Stamps,
-    /// Whether the role can add records, but no stamps. It could then play, but could not store a hold.
-    lacks_privilege: bool,
-}
-
-impl FromRow<'_, PgRow> for StampsRow {
-    fn from_row(row: &PgRow) -> Result<StampsRow, sqlx::Error> {
+impl FromRow<'_, PgRow> for Stamps {
+    fn from_row(row: &PgRow) -> Result<Stamps, sqlx::Error> {
         let flag = |name| row.try_get::<bool, _>(name);
-        let stamps = Stamps {
+        Ok(Stamps {
             instance: Instance::from_row(row)?,
             is_empty: flag("is_empty")?,
             lost: row.try_get("lost")?,
             is_copy: flag("is_copy")?,
             is_elsewhere: flag("is_elsewhere")?,
             needs_stamp: flag("can_write")? && !flag("has_stamp")?,
+            lacks_privilege: flag("can_write")? && !flag("may_insert")?,
             releases: row.try_get::<Vec<i64>, _>("releases")?.into_iter().map(Micros).collect(),
-        };
-        Ok(StampsRow { stamps, lacks_privilege: flag("can_write")? && !flag("may_insert")? })
+        })
     }
 }
 
-pub(super) fn stamps_query(address: &str) -> TypedQuery<StampsRow> {
+pub(super) fn stamps_query(address: &str) -> TypedQuery<Stamps> {
     query_as(with_instance!("read.sql")).bind(address.to_owned())
 }
 
@@ -79,12 +73,7 @@ impl StampStore for PostgresStore {
 
     async fn read_stamps(&self) -> Result<Stamps, StoreError> {
         let address = self.address();
-        let row = require_row(self.pool.read_unless_locked(|| stamps_query(&address)).await?)?;
-        if row.lacks_privilege {
-            let advice = "this role may not add stamps: run `razz-dealer migrate` as the schema's owner";
-            return Err(StoreError::Unusable(advice.to_owned()));
-        }
-        Ok(row.stamps)
+        require_row(self.pool.read_unless_locked(|| stamps_query(&address)).await?)
     }
 
     async fn add_stamp(&self, seen: &Stamps, lost: Option<&str>) -> Result<(), StoreError> {
