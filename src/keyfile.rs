@@ -186,12 +186,20 @@ fn parse_line(path: &Path, line: &str) -> Result<SealingKey, KeyFileError> {
     if key.id().to_string() == id { Ok(key) } else { Err(damaged("a key does not match its key ID")) }
 }
 
-fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
-    let bytes = Zeroizing::new(world.random::<KEY_BYTES>()?);
-    let key = SealingKey::new(*bytes);
+/// Generates a deck key.
+pub(crate) fn generate(world: &World) -> Result<SealingKey, NoEntropy> {
+    Ok(SealingKey::new(*Zeroizing::new(world.random::<KEY_BYTES>()?)))
+}
+
+/// Returns a key's line in a key file, without a line feed.
+pub(crate) fn format_key(key: &SealingKey) -> Zeroizing<String> {
     // Allocate each string once at its final length, so that no copy of the key is left in freed memory.
-    let digits = Zeroizing::new(hex::encode(bytes.as_slice()));
-    let text = Zeroizing::new([NAME, " ", VERSION, " ", &key.id().to_string(), " ", &digits, "\n"].concat());
+    let digits = Zeroizing::new(hex::encode(key.secret()));
+    Zeroizing::new([NAME, " ", VERSION, " ", &key.id().to_string(), " ", &digits].concat())
+}
+
+fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
+    let text = Zeroizing::new([&format_key(&generate(world)?), "\n"].concat());
     match write_new_file(path, text.as_bytes()) {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => {
             Err(KeyFileError::Unwritable { path: path.to_owned(), source: error })

@@ -90,6 +90,14 @@ impl AtomicFile {
         os::sync_folder(&folder).with_context(folder_name)
     }
 
+    /// Writes `bytes` to the open `file`, and durably moves it over whatever is at the final path.
+    fn write_and_replace(self, mut file: File, bytes: &[u8]) -> io::Result<()> {
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        self.temporary.persist(&self.path)?;
+        sync_parent_folder(&self.path)
+    }
+
     /// Windows syncs only a file that is open for writing.
     fn reopen(&self) -> io::Result<File> {
         OpenOptions::new().read(true).write(cfg!(windows)).open(&self.temporary)
@@ -103,7 +111,7 @@ impl AtomicFile {
     }
 }
 
-fn parent_folder(path: &Path) -> &Path {
+pub(super) fn parent_folder(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
@@ -157,7 +165,7 @@ fn replace_with_mode(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<()> {
         return write_in_place(path, bytes);
     }
 
-    let (pending, mut file) = match AtomicFile::create_replacement(path, mode) {
+    let (pending, file) = match AtomicFile::create_replacement(path, mode) {
         // Write in place, since the file may be writable even though its folder is not.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => return write_in_place(path, bytes),
         created => created?,
@@ -169,10 +177,16 @@ fn replace_with_mode(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<()> {
         }
     }
 
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    pending.temporary.persist(path)?;
-    sync_parent_folder(path)
+    pending.write_and_replace(file, bytes)
+}
+
+/// Creates or replaces a file whose contents must never be lost, so it is never written in place. It gets the owner and
+/// the permissions of `model`.
+pub(super) fn replace_secret(path: &Path, model: &Path, bytes: &[u8]) -> io::Result<()> {
+    let (pending, file) = AtomicFile::create_replacement(path, PRIVATE_MODE)?;
+    os::copy_owner(model, &file);
+    os::copy_permissions(model, &file, pending.temporary_path())?;
+    pending.write_and_replace(file, bytes)
 }
 
 fn is_readable_by_everybody(path: &Path) -> io::Result<bool> {

@@ -74,6 +74,11 @@ impl SealingKey {
         self.id
     }
 
+    /// The secret, for writing it to a key file.
+    pub(crate) fn secret(&self) -> &[u8; KEY_BYTES] {
+        &self.key
+    }
+
     fn cipher(&self) -> XChaCha20Poly1305 {
         XChaCha20Poly1305::new((&*self.key).into())
     }
@@ -118,11 +123,16 @@ impl SealingKeys {
 
     /// Returns the IDs of all keys, starting with the current one.
     pub fn ids(&self) -> impl Iterator<Item = KeyId> + '_ {
-        std::iter::once(&self.current).chain(&self.others).map(SealingKey::id)
+        self.keys().map(SealingKey::id)
+    }
+
+    /// Returns all keys, starting with the current one.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &SealingKey> {
+        std::iter::once(&self.current).chain(&self.others)
     }
 
     fn get(&self, id: KeyId) -> Option<&SealingKey> {
-        std::iter::once(&self.current).chain(&self.others).find(|key| key.id == id)
+        self.keys().find(|key| key.id == id)
     }
 
     /// Decrypts a deck like [`open`], using whichever key in the set it was encrypted with.

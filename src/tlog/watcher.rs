@@ -1,5 +1,6 @@
 //! The log watcher's core check: whether a dealer's checkpoint extends the one that the watcher has saved.
 
+use super::release_time;
 use crate::evidence::{Checkpoint, Malformed, SignatureError, TreeHash, Verifier};
 
 /// A dealer's response to a log watcher, which requests the latest checkpoint and a proof that it extends the saved
@@ -37,7 +38,10 @@ pub enum Alarm {
     #[error("the dealer's checkpoint cannot be read: {0}")]
     Unreadable(#[from] Malformed),
     /// The checkpoint belongs to a different log.
-    #[error("the origin of the log has changed: expected {expected}, but the dealer's checkpoint is of {found}")]
+    #[error(
+        "the origin of the log has changed: expected {expected}, but the dealer's checkpoint is of {found}{}",
+        explain_new_origin(.expected, .found)
+    )]
     OtherOrigin {
         /// The origin of the saved checkpoint, or the name of the key.
         expected: String,
@@ -69,6 +73,16 @@ pub enum Alarm {
     /// The dealer cannot produce the consistency proof.
     #[error("the dealer cannot prove that the log has only grown. It says: {0}")]
     Unproved(String),
+}
+
+/// Says what a name that a restore would choose means. Nothing has verified that name.
+fn explain_new_origin(expected: &str, found: &str) -> &'static str {
+    let root_names = [Some(expected), expected.rsplit_once('/').map(|(root, _)| root)];
+    if root_names.into_iter().flatten().all(|root| release_time(root, found).is_none()) {
+        return "";
+    }
+    ". Such a name claims that the house has restored its database, which can lose signed entries. Ask the house what \
+     was lost, and for the new verifier key. Then watch the new log in a new folder"
 }
 
 impl Alarm {

@@ -13,7 +13,7 @@ use crate::cli::files;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::store::postgres::PostgresStore;
 use crate::store::sqlite::{self, SqliteStore};
-use crate::store::{Store, Writable};
+use crate::store::{Store, StoreError, Writable};
 
 const MARKER_SUFFIX: &str = ".created";
 const MARKER_TEXT: &str =
@@ -46,6 +46,17 @@ pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_
         "database {url}: the file is {state}, but {reason}. Restore it from a backup, with its -wal file if it had \
          one. To start a new room without any chips or hands, delete {delete}"
     )
+}
+
+/// Whether the database has neither records nor a log. Someone with access to the database could have erased the log
+/// but kept the records.
+pub(in crate::cli) async fn is_unused(store: &dyn Store) -> Result<bool, StoreError> {
+    if let Some(log) = store.log()
+        && !log.read_log_state().await?.is_empty()
+    {
+        return Ok(false);
+    }
+    Ok(store.tables(None, 1).await?.is_empty() && store.wallets(None, 1).await?.is_empty())
 }
 
 /// Opens the database, creating a missing SQLite file. Also returns the write probe of a store without a heartbeat.

@@ -22,6 +22,27 @@ pub(in crate::cli) fn load_default_keys(url: &DatabaseUrl) -> anyhow::Result<Vec
     DefaultKeyFiles::for_database(url).map_or(Ok(Vec::new()), |default| default.load())
 }
 
+/// Loads the keys that `serve` would load: the configured ones, or else those next to an SQLite database.
+pub(in crate::cli) fn load_keys(url: &DatabaseUrl, config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
+    let configured = load_configured_keys(config)?;
+    if configured.is_empty() { load_default_keys(url) } else { Ok(configured) }
+}
+
+/// Adds `keys` to the `.pub` file beside a key file, unless they are in it. Returns the path of that file.
+pub(in crate::cli) fn append_verifier_keys(key_file: &Path, keys: &[Verifier]) -> anyhow::Result<PathBuf> {
+    let path = key_file.with_added_extension("pub");
+    let mut text = verifier_keys::read_text_or_empty(&path).with_context(|| format!("file {}", path.display()))?;
+
+    let added = verifier_keys::format_lines(keys.iter().filter(|key| !text.contains(&key.to_string())));
+    if !added.is_empty() {
+        if !text.is_empty() && !text.ends_with('\n') {
+            text.push('\n');
+        }
+        write_durably(&path, &(text + &added))?;
+    }
+    Ok(path)
+}
+
 /// Loads the keys from a file, and fails if the file does not exist.
 pub(in crate::cli) fn load_key_file(path: &Path) -> anyhow::Result<Vec<Signer>> {
     let advice = "check the path. For a new log, create a key with `razz-dealer tlog new-key`";
@@ -29,15 +50,15 @@ pub(in crate::cli) fn load_key_file(path: &Path) -> anyhow::Result<Vec<Signer>> 
 }
 
 /// Checks that all keys have the same name, and removes duplicates.
-fn validate_and_dedup_keys(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
+pub(in crate::cli) fn validate_and_dedup_keys(keys: Vec<Signer>) -> anyhow::Result<Vec<Signer>> {
     let mut distinct: Vec<Signer> = Vec::new();
     for key in keys {
         let first = distinct.first().unwrap_or(&key).verifier().name();
         let name = key.verifier().name();
         ensure!(
             name == first,
-            "the log's signing keys must all have the same name, but one is {first} and another is {name}. If you are \
-             rotating keys, create the new key with --name {first}"
+            "the log's signing keys must all have the same name, but one is {first} and another is {name}. To replace \
+             the key of a log, use `razz-dealer keys rotate log`"
         );
         if distinct.iter().all(|known| known.verifier() != key.verifier()) {
             distinct.push(key);

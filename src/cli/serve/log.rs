@@ -1,4 +1,4 @@
-//! Prepares the signed log when `serve` starts, and flushes it at shutdown. An error in the signed log never keeps the
+//! Prepares the signed log when `serve` starts, and flushes it at shutdown. A missing or wrong log key never keeps the
 //! dealer from serving.
 
 use std::sync::Arc;
@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 
+use crate::cli::args::log_history::LogHistory;
 use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::args::verifier_keys;
 use crate::cli::output::format_error_chain;
@@ -20,11 +21,41 @@ use crate::world::World;
 /// How long shutdown waits for the final hashing and signing of the log.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Returns the keys that sign the log. These are the configured keys, or else the keys next to an SQLite database.
-/// Writes each verifier key to a log line, or else the reason why there are no keys.
-pub(super) async fn prepare_signing_keys(
+/// A dealer's keys for the signed log.
+pub(super) struct LogKeys {
+    pub signers: Vec<Signer>,
+    /// The keys that verify the house's evidence.
+    pub house_keys: Vec<Verifier>,
+}
+
+/// Returns the keys that continue the stored log. Call this only when the room is not held, because the end of a hold
+/// changes the log's name. Writes each verifier key to a log line, or else the reason why there are no keys.
+///
+/// # Errors
+/// If the database cannot be read, because the keys in the file may be those of a log that has ended.
+pub(super) async fn prepare_keys(
+    url: &DatabaseUrl,
+    configured: Vec<Signer>,
+    old_verifier_keys: Vec<Verifier>,
+    store: &Arc<dyn Store>,
+    world: &World,
+) -> anyhow::Result<LogKeys> {
+    let history = LogHistory::read(&**store).await.context("cannot read the name of the signed log")?;
+    let roots = prepare_roots(url, configured, &history, store, world).await;
+
+    let signers = history.current_keys(&roots);
+    for key in &signers {
+        tracing::info!(verifier_key = %key.verifier(), "loaded the log key");
+    }
+    let old = [history.all_verifiers(&roots), old_verifier_keys].concat();
+    Ok(LogKeys { house_keys: trusted_verifier_keys(url, &signers, old), signers })
+}
+
+/// Returns the configured keys, or else the keys next to an SQLite database.
+async fn prepare_roots(
     url: &DatabaseUrl,
     mut keys: Vec<Signer>,
+    history: &LogHistory,
     store: &Arc<dyn Store>,
     world: &World,
 ) -> Vec<Signer> {
@@ -33,12 +64,11 @@ pub(super) async fn prepare_signing_keys(
     match DefaultKeyFiles::for_database(url) {
         Some(default_files) if has_configured_keys => {
             // Publish the keys only if one of them signed the checkpoint, so that a wrong key never becomes trusted.
-            let latest = Log::new(Arc::clone(store), Vec::new()).checkpoint(0).await;
-            if latest.is_ok_and(|latest| latest.checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
-                publish_verifier_keys(&default_files, &keys);
+            if history.is_signed_by(&keys) {
+                publish_verifier_keys(&default_files, &history.current_keys(&keys));
             }
         }
-        Some(default_files) => match set_up_default_key(&default_files, store, world).await {
+        Some(default_files) => match set_up_default_key(&default_files, history, store, world).await {
             Ok(default_keys) => keys = default_keys,
             Err(error) => {
                 tracing::error!(
@@ -53,10 +83,6 @@ pub(super) async fn prepare_signing_keys(
              `razz-dealer tlog new-key` and `razz-dealer tlog start` once, and give every dealer --tlog-key-file"
         ),
     }
-
-    for key in &keys {
-        tracing::info!(verifier_key = %key.verifier(), "loaded the log key");
-    }
     keys
 }
 
@@ -65,6 +91,7 @@ pub(super) async fn prepare_signing_keys(
 /// does not delay start-up.
 async fn set_up_default_key(
     default: &DefaultKeyFiles,
+    history: &LogHistory,
     store: &Arc<dyn Store>,
     world: &World,
 ) -> anyhow::Result<Vec<Signer>> {
@@ -74,7 +101,7 @@ async fn set_up_default_key(
     }
 
     if default.may_start_log(&keys) {
-        let log = Log::new(Arc::clone(store), keys.clone());
+        let log = Log::new(Arc::clone(store), history.current_keys(&keys));
         log.sign_first_checkpoint()
             .await
             .context("the log cannot be started; the dealer will retry when it next starts")?;
@@ -82,7 +109,7 @@ async fn set_up_default_key(
         tracing::info!(key_file = %default.secret.display(), "started the signed log with a new key: back it up");
     }
 
-    publish_verifier_keys(default, &keys);
+    publish_verifier_keys(default, &history.current_keys(&keys));
     Ok(keys)
 }
 
@@ -95,7 +122,7 @@ fn publish_verifier_keys(default: &DefaultKeyFiles, keys: &[Signer]) {
 /// Returns the keys that verify the house's evidence: those of `signers`, those in `old`, and those published next to
 /// an SQLite database. Writes the old keys to a log line. No key is read from the database, because anyone who controls
 /// the database could add one.
-pub(super) fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
+fn trusted_verifier_keys(url: &DatabaseUrl, signers: &[Signer], old: Vec<Verifier>) -> Vec<Verifier> {
     let published = DefaultKeyFiles::for_database(url)
         .map_or(Ok(Vec::new()), |default| default.load_published_keys())
         .unwrap_or_else(|error| {

@@ -82,10 +82,10 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         start::wait_while_held(&url, &guard, &announcer).await.with_context(|| format!("database {url}"))?;
 
         // The end of a hold changes the log keys, and preparing them may sign.
-        let log_keys = log::prepare_signing_keys(&url, log_keys, &store, &world).await;
-        _ = announcer.console_keys.set(log::trusted_verifier_keys(&url, &log_keys, old_verifier_keys));
+        let log_keys = log::prepare_keys(&url, log_keys, old_verifier_keys, &store, &world).await?;
+        _ = announcer.console_keys.set(log_keys.house_keys);
         let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, start::limits(config));
-        anyhow::Ok(Arc::new(dealer.with_guard(Arc::clone(&guard)).with_log_keys(log_keys)))
+        anyhow::Ok(Arc::new(dealer.with_guard(Arc::clone(&guard)).with_log_keys(log_keys.signers)))
     };
 
     let exit = match listeners.serve_during(build_dealer).await {

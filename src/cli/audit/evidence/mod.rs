@@ -13,18 +13,18 @@ use uuid::Uuid;
 use super::opening::OpeningArgs;
 use super::output::Output;
 use super::source::{HandSource, SourceArgs, error_reason};
-use crate::cli::args::database::Mode;
+use crate::cli::args::database::{self, Mode};
 use crate::cli::args::parse_hand;
-use crate::cli::args::{log_keys, parse_player};
+use crate::cli::args::{held_database, log_keys, parse_player};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
-use crate::config::{DatabaseUrl, LogKeysConfig};
+use crate::config::{DatabaseUrl, LogKeysConfig, WitnessConfig};
 use crate::engine::PlayerId;
 use crate::evidence::Signer;
 use crate::os::shell_quote_if_needed;
 use crate::pb;
-use crate::store::sqlite;
+use crate::store::{StoreError, sqlite};
 
 /// The timeout for fetching one hand or one page of hands when `--receipts` is used.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
@@ -80,13 +80,14 @@ pub(in crate::cli) struct EvidenceArgs {
     source: SourceArgs,
     #[command(flatten)]
     log_keys: LogKeysConfig,
+    #[command(flatten)]
+    witness: WitnessConfig,
 }
 
 impl EvidenceArgs {
     /// Returns the keys with which `serve` would sign this database's log.
     fn log_keys(&self, url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
-        let configured = log_keys::load_configured_keys(&self.log_keys)?;
-        if configured.is_empty() { log_keys::load_default_keys(url) } else { Ok(configured) }
+        log_keys::load_keys(url, &self.log_keys)
     }
 }
 
@@ -160,6 +161,7 @@ async fn sign_or_wait_for_evidence(
         return explain_log_never_signed(source, response);
     }
 
+    Box::pin(ensure_not_held(args, source)).await.context("the hand is not in the signed log")?;
     Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
     let no_dealer_runs = is_database_without_dealer(source);
     if can_sign_log(source)
@@ -206,6 +208,15 @@ async fn retry_until_logged(
         response = source.get_evidence(request.clone()).await;
     }
     response
+}
+
+/// Fails if `source` is a held database, because signing it could give its log a second history.
+async fn ensure_not_held(args: &EvidenceArgs, source: &HandSource) -> anyhow::Result<()> {
+    let HandSource::Database { url, .. } = source else { return Ok(()) };
+    let store = database::open(url, &args.source.postgres, Mode::Read).await?;
+    let hold = held_database::inspect(&store, url, &args.log_keys, &args.witness).await;
+    store.close().await;
+    hold?.map_or(Ok(()), |hold| Err(StoreError::RoomHeld(hold.to_string()).into()))
 }
 
 /// Reopens an SQLite database for writing, if this command has the log's signing key and no dealer is using the file.

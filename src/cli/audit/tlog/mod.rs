@@ -6,6 +6,7 @@ mod folder;
 mod metrics_file;
 mod service;
 mod start;
+mod verifier_key;
 mod watch;
 
 use std::path::PathBuf;
@@ -13,7 +14,6 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::builder::{PathBufValueParser, TypedValueParser};
 
-use crate::cli::args::log_keys;
 use crate::cli::exit::CLEAN;
 use crate::config::parse_key_path;
 use crate::keyfile;
@@ -28,23 +28,20 @@ pub(in crate::cli) enum Tlog {
         /// The key file to create. The owner of the database must not have access to it.
         #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(parse_key_path))]
         file: PathBuf,
-        /// The name of the log, such as `poker.example/razz/1`. It must be unique to this log. To rotate a log's key,
-        /// use the log's current name.
+        /// The name of the log, such as `poker.example/razz/1`. It must be unique to this log. To replace the key
+        /// of a log, use `keys rotate log`.
         #[arg(long, value_name = "NAME")]
         name: String,
     },
-    /// Print the verifier key of a key file. The verifier key is public, and players and auditors need it.
-    VerifierKey {
-        /// The key file.
-        #[arg(value_name = "FILE", value_parser = PathBufValueParser::new().try_map(parse_key_path))]
-        file: PathBuf,
-    },
+    /// Print the log's verifier key. It is public, and players and auditors need it.
+    VerifierKey(Box<verifier_key::VerifierKeyArgs>),
     /// Sign the first checkpoint of a log. Dealers with the key then sign all later ones.
     #[command(
         after_help = "Run this command once for each log name. Never run it at every start of a dealer, because it \
                       signs whatever is in the database. If the key has already signed the stored checkpoint, nothing \
                       changes. With Postgres, dealers can keep running. With SQLite, stop the service first.\n\n\
-                      After a restore, run `recover --stop-play --void-dealt-before now` before any dealer starts."
+                      A restore needs this command only if `recover --resume` asks for it. On a held database, it \
+                      signs under a new name, with a key that derives from the given one."
     )]
     Start(Box<start::StartArgs>),
     /// Print the latest checkpoint of a running service, as a signed note.
@@ -75,12 +72,7 @@ pub(in crate::cli) async fn run(command: &Tlog) -> anyhow::Result<u8> {
             say!("{}", key.verifier());
             Ok(CLEAN)
         }
-        Tlog::VerifierKey { file } => {
-            for key in log_keys::load_key_file(file)? {
-                say!("{}", key.verifier());
-            }
-            Ok(CLEAN)
-        }
+        Tlog::VerifierKey(args) => Box::pin(verifier_key::run(args)).await,
         Tlog::Start(args) => Box::pin(start::run(args)).await,
         Tlog::Checkpoint(args) => Box::pin(checkpoint::run(args)).await,
         Tlog::Watch(args) => Box::pin(watch::run(args)).await,

@@ -7,10 +7,11 @@ use url::Url;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::database_guard;
+use crate::cli::args::log_history::LogHistory;
 use crate::cli::output::{warn, with_warnings_printed};
 use crate::cli::serve::checks::ValidatedConfig;
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl, ServeConfig};
-use crate::evidence::{Checkpoint, Signer};
+use crate::evidence::Signer;
 use crate::store::postgres::{PostgresStore, check_database_is_suitable};
 use crate::store::{Store, StoreError, sqlite};
 use crate::tlog::Log;
@@ -168,14 +169,9 @@ async fn check_deck_key(store: &dyn Store, checked: &ValidatedConfig) -> anyhow:
 }
 
 async fn detect_state(store: &dyn Store, keys: &[Signer]) -> anyhow::Result<DatabaseState> {
-    let log = store.log().context(FROM_OLDER_RELEASE)?.read_log_state().await?;
-    let checkpoint = log.checkpoint.as_ref().and_then(|note| note.parse::<Checkpoint>().ok());
-    if checkpoint.is_some_and(|checkpoint| checkpoint.verify(keys.iter().map(Signer::verifier)).is_ok()) {
+    if LogHistory::read(store).await?.is_signed_by(keys) {
         return Ok(DatabaseState::Started);
     }
-    // Check for records too, because someone with access to the database could have erased the log but kept the
-    // records.
-    let has_records = !store.tables(None, 1).await?.is_empty() || !store.wallets(None, 1).await?.is_empty();
-    ensure!(log.is_empty() && !has_records, IN_USE);
+    ensure!(database_guard::is_unused(store).await?, IN_USE);
     Ok(DatabaseState::Empty)
 }

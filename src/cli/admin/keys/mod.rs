@@ -1,4 +1,8 @@
-//! `razz-dealer keys`: manages the keys that encrypt decks in the database.
+//! `razz-dealer keys`: manages the keys that encrypt decks in the database, and rotates the log's key.
+
+mod file;
+mod rotate_deck;
+mod rotate_log;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -56,6 +60,19 @@ pub enum Keys {
         #[arg(value_name = "KEY_ID")]
         key_id: String,
     },
+    /// Replace the deck key or the log key. Each run takes the next step, and says what to do afterwards.
+    #[command(subcommand)]
+    Rotate(Rotate),
+}
+
+/// The subcommands of `keys rotate`.
+#[derive(Clone, Debug, clap::Subcommand)]
+#[doc(hidden)]
+pub enum Rotate {
+    /// Replace the key that encrypts decks, and re-encrypt the stored decks.
+    Deck(rotate_deck::RotateDeckArgs),
+    /// Replace the key that signs the log. The log keeps its name.
+    Log(rotate_log::RotateLogArgs),
 }
 
 /// The options that select a database and its deck keys.
@@ -120,6 +137,8 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
             let is_current = place.load_deck_keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
             place.with_store(Mode::Write, async |store| retire_key(store, id, is_current).await).await
         }
+        Keys::Rotate(Rotate::Deck(args)) => Box::pin(rotate_deck::run(args)).await,
+        Keys::Rotate(Rotate::Log(args)) => Box::pin(rotate_log::run(args)).await,
     }
 }
 
@@ -139,21 +158,44 @@ async fn for_each_deck(
     }
 }
 
-async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
-    // Maps each key ID to the number of its decks, and the number of those that open hands use.
-    let mut counts: BTreeMap<Vec<u8>, (u64, u64)> = BTreeMap::new();
-    for_each_deck(store, async |stored| {
-        let (decks, in_use) = counts.entry(stored.deck.key_id.clone()).or_default();
-        *decks += 1;
-        *in_use += u64::from(stored.in_use);
-        Ok(())
-    })
-    .await?;
+/// Which keys the stored decks use.
+#[derive(Default)]
+struct DeckCounts {
+    /// Maps the ID of each key that has ever encrypted a deck to the number of its decks, and the number of those that
+    /// open hands use.
+    by_key: BTreeMap<Vec<u8>, (u64, u64)>,
+    /// Maps the ID of each key whose decks were re-encrypted to whether it is retired.
+    replaced_keys: BTreeMap<Vec<u8>, bool>,
+    newest_key: Option<Vec<u8>>,
+}
 
-    // Also list the keys that have no deck. `replaced_keys` maps a key ID to whether the key is retired.
-    let replaced_keys = store.old_keys().await?;
+impl DeckCounts {
+    async fn read(store: &dyn Store) -> anyhow::Result<DeckCounts> {
+        let mut counts = DeckCounts::default();
+        for_each_deck(store, async |stored| {
+            let (decks, in_use) = counts.by_key.entry(stored.deck.key_id.clone()).or_default();
+            *decks += 1;
+            *in_use += u64::from(stored.in_use);
+            // The decks come oldest first.
+            counts.newest_key = Some(stored.deck.key_id.clone());
+            Ok(())
+        })
+        .await?;
+
+        counts.replaced_keys = store.old_keys().await?;
+        for key in counts.replaced_keys.keys() {
+            counts.by_key.entry(key.clone()).or_default();
+        }
+        Ok(counts)
+    }
+}
+
+async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
+    let DeckCounts { by_key: mut counts, replaced_keys, .. } = DeckCounts::read(store).await?;
+
+    // Also list the keys that have no deck.
     let available: Vec<Vec<u8>> = keys.iter().flat_map(|keys| keys.ids()).map(KeyId::to_vec).collect();
-    for key in replaced_keys.keys().chain(&available) {
+    for key in &available {
         counts.entry(key.clone()).or_default();
     }
 
@@ -239,20 +281,12 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
             Ok(CLEAN)
         }
         Err(StoreError::KeyNeeded) => {
-            let mut decks = 0_u64;
-            let mut newest_uses_key = false;
-            for_each_deck(store, async |stored| {
-                let uses_key = stored.deck.key_id == id.0;
-                decks += u64::from(uses_key);
-                // The decks come oldest first, so the last assignment is for the newest deck.
-                newest_uses_key = uses_key;
-                Ok(())
-            })
-            .await?;
+            let counts = DeckCounts::read(store).await?;
+            let (decks, _) = counts.by_key.get(&id.0[..]).copied().unwrap_or_default();
+            let newest_uses_key = counts.newest_key == Some(id.to_vec());
 
             let advice = if is_current {
-                "It is the current key, so it needs a successor. Create one with `razz-dealer keys new`, put it first \
-                 in --key-file of every dealer, and restart them. Then run `razz-dealer keys rewrap` with both keys."
+                "It is the current key, so it needs a successor: run `razz-dealer keys rotate deck`."
             } else if newest_uses_key {
                 "The newest deck is among them. Check that every dealer has a newer key first in --key-file. \
                  Then run `razz-dealer keys rewrap`."
