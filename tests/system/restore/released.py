@@ -168,7 +168,7 @@ def rehearsal() -> None:
         terminal.repeat(terminal.list_lost())
 
         dealer = terminal.start_dealer(terminal.read("operator.token"))
-        assert dealer.call("LogService/GetCheckpoint")["checkpoint"]["origin"].startswith("rehearsal.example/")
+        assert dealer.call("LogService/GetCheckpoint")["checkpoint"].startswith("rehearsal.example/")
     print("ok: a rehearsal needs no real log key")
 
 

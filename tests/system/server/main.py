@@ -103,33 +103,35 @@ def cut_power_after_each_write(room: Room) -> None:
     """A later sync could also save an earlier command's files, so each command gets its own power cut."""
     guest = room.guest
     guest.run(f"install -d -o razz-dealer {FOLDER}/hands && cp {FOLDER}/deck.key old-deck.key && sync")
-    add_deck_key, use_deck_key, *_ = blocks("keys", "Rotate the deck key")
+    add_deck_key = blocks("keys", "Rotate the deck key")[0].strip()
+    use_deck_key = f"{add_deck_key} --restarted"
     export = f"razz-dealer export {DATABASE} --key-file deck.key --format phh --out hands"
     writes = {
         "the exported hands": (export, "hands/*"),
         "the token keys": (blocks("keys", "Rotate the token key")[0], "token-key*"),
-        "the added deck key": (add_deck_key, "deck*.key"),
-        "the reordered deck keys": (use_deck_key, "deck*.key"),
-        "the log keys": (blocks("keys", "Rotate the log key")[0], "tlog*.key*"),
+        "the added deck key": (add_deck_key, "deck.key"),
+        "the reordered deck keys": (use_deck_key, "deck.key"),
+        "the log keys": (blocks("keys", "Rotate the log key")[0], "tlog.key tlog.key.pub"),
         "the dump": (blocks("backup", "Postgres")[0], "razz.dump"),
     }
 
     for what, (command, files) in writes.items():
-        # Postgres and the watcher sync often, which would save the files too.
-        if what != "the dump" and "export" not in command:
-            guest.run("systemctl stop razz-log-watcher razz-dealer postgresql@15-main")
-        else:
-            room.wait_until_ready()
+        room.wait_until_ready()
+        # These services sync often, which would save the files too. Only the token key needs no database.
+        if command != export:
+            guest.run("systemctl stop razz-log-watcher razz-dealer")
+        if what == "the token keys":
+            guest.run("systemctl stop postgresql@15-main")
         checksums = f"cd {FOLDER} && sha256sum {files} | sha256sum && ls {files} | wc -l"
         before = room.as_dealer(command, checksums).splitlines()[-2:]
 
         guest.cut_power_and_boot()
         room.check(f"a power cut spares {what} ({before[1]})", guest.attempt(checksums)[1].splitlines() == before)
 
+    room.wait_until_ready()
     for step in add_deck_key, use_deck_key:
         guest.attempt(room.dealers_shell(step))
-    room.check_script("repeated steps keep the old deck key", f"cmp old-deck.key {FOLDER}/deck-1.key")
-    guest.run(f"cd {FOLDER} && cat deck-2.key ~/old-deck.key >deck.key && systemctl restart razz-dealer")
+    room.check_script("repeated steps keep the old deck key", f"grep -qxFf old-deck.key {FOLDER}/deck.key")
 
 
 def run_timers(room: Room) -> None:
