@@ -105,6 +105,20 @@ impl Fleet {
     }
 }
 
+/// Asserts that a dealer has never held its room, not even for a moment.
+#[track_caller]
+pub fn assert_never_held(dealer: &ServeProcess) {
+    let log = dealer.log();
+    assert!(!log.contains(r#""message":"held""#), "the dealer was held, although nothing was lost: {log}");
+}
+
+/// Stops a dealer that has met only events that lose nothing. It must never have been held, and must exit cleanly.
+#[track_caller]
+pub fn stop_unheld(dealer: ServeProcess) {
+    assert_never_held(&dealer);
+    assert_eq!(dealer.terminate(), Some(0));
+}
+
 pub fn clients(members: &[TestServer]) -> Vec<Client> {
     members.iter().map(|member| member.client.clone()).collect()
 }

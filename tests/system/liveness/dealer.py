@@ -33,36 +33,43 @@ def shorten(error: str) -> str:
     return error.partition(',"details"')[0][:300]
 
 
+class Refused(Failed):
+    """A dealer has answered with an error."""
+
+    def __init__(self, status: int, body: str) -> None:
+        super().__init__(f"{status} {shorten(body)}")
+        self.body = body
+
+
 def receive(connection: HTTPConnection) -> Json:
     with closing(connection), expecting_network_errors():
         response = connection.getresponse()
         text = response.read().decode()
 
     if response.status != 200:
-        raise Failed(f"{response.status} {shorten(text)}")
+        raise Refused(response.status, text)
     return dict(json.loads(text))
 
 
-class Dealer:
-    def __init__(self, stack: ExitStack, login: str, log: Path, token: str, command: list[str]) -> None:
-        self.login, self.log, self.token = login, log, token
-        self.process = start_program(stack, log, *command, "--listen", "127.0.0.1:0")
+def find_holds(log: Path) -> list[str]:
+    """Returns the lines in which a dealer says that it is held."""
+    return re.findall(r".*(?:\bheld address=|the room is held).*", log.read_text(errors="replace"))
 
-        serving = wait_until(f"{login} starts", lambda: re.search(r"serving.*127\.0\.0\.1:(\d+)", log.read_text()))
-        self.port = int(serving[1])
-        wait_until(f"{login} is ready", self.is_ready)
 
-    def stop(self) -> None:
-        self.process.kill()
-        self.process.wait()
+class Client:
+    def __init__(self, host: str, port: int, token: str) -> None:
+        self.host, self.port, self.token = host, port, token
 
     def connect(self) -> HTTPConnection:
-        return HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE)
+        return HTTPConnection(self.host, self.port, timeout=PATIENCE)
+
+    def probe(self, path: str) -> int:
+        with closing(self.connect()) as connection, expecting_network_errors():
+            connection.request("GET", path)
+            return connection.getresponse().status
 
     def is_ready(self) -> bool:
-        with closing(self.connect()) as connection, expecting_network_errors():
-            connection.request("GET", "/readyz")
-            return connection.getresponse().status == 200
+        return self.probe("/readyz") == 200
 
     def send(self, method: str, request: Json | bytes) -> HTTPConnection:
         """Starts a call of a method such as `Wallet/Deposit`."""
@@ -110,6 +117,20 @@ class Dealer:
         action = next(action for wish in wishes if (action := f"ACTION_TYPE_{wish}") in legal)
         request = {"handId": hand["handId"], "playerId": turn["playerId"], "expectedSeq": hand["seq"], "action": action}
         return dict(self.command("Dealer/Act", **request)["hand"])
+
+
+class Dealer(Client):
+    def __init__(self, stack: ExitStack, login: str, log: Path, token: str, command: list[str]) -> None:
+        self.login = login
+        self.process = start_program(stack, log, *command, "--listen", "127.0.0.1:0")
+
+        serving = wait_until(f"{login} starts", lambda: re.search(r"serving.*127\.0\.0\.1:(\d+)", log.read_text()))
+        super().__init__("127.0.0.1", int(serving[1]), token)
+        wait_until(f"{login} is ready", self.is_ready)
+
+    def stop(self) -> None:
+        self.process.kill()
+        self.process.wait()
 
 
 def deposit(player: str, amount: int = 1, request_id: str = "") -> tuple[str, Json]:

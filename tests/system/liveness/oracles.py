@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 
 from caller import NOT_READY, Caller
+from dealer import find_holds
 from disturbances import Effect, is_harmless
-from programs import Failed
+from programs import Failed, say
 from room import Room
 
 # After a step, a dealer gets SECONDS_TO_NOTICE, and is then judged in windows. A complaint counts only if it holds in
@@ -17,11 +18,6 @@ WINDOW_SECONDS = 5
 WINDOWS = 8
 # Readiness follows the state of the database with a delay of less than this.
 READINESS_DELAY = 2
-
-
-def say(text: str) -> None:
-    """Prints a line with the time, in the zone of the servers' logs."""
-    print(f"{datetime.now(UTC):%H:%M:%S} {text}")
 
 
 class Window:
@@ -116,3 +112,12 @@ def check_time_outs(room: Room) -> None:
     for moment in map(float, times.split()):
         if all(was_unready_around(caller, moment) for caller in room.callers):
             raise Failed(f"a player was timed out at {datetime.fromtimestamp(moment, UTC)}, while no dealer was ready")
+
+
+def check_no_hold(room: Room) -> None:
+    """No disturbance loses a commit, so none may hold the room, not even for a moment."""
+    for log in room.folder.glob("dealer_*.log"):
+        if holds := find_holds(log):
+            raise Failed(f"{log.stem} was held, although nothing was lost: {holds[0]}")
+    if cause := room.primary.run_sql("SELECT lost FROM stamps WHERE lost IS NOT NULL"):
+        raise Failed(f"a hold was stored, although nothing was lost: {cause}")

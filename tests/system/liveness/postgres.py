@@ -30,28 +30,43 @@ SETTINGS = {
     "password_encryption": "md5",
     "shared_buffers": "16MB",
 }
+# pg_upgrade uses a local socket.
+ACCESS_RULES = (
+    "local all admin trust",
+    "host all,replication admin,owner 127.0.0.0/8 trust",
+    "host all all 127.0.0.0/8 md5",
+)
 # The administrator can write during every disturbance, and its locks end with its client.
 ADMIN_OPTIONS = "-c default_transaction_read_only=off -c synchronous_commit=local"
 ADMIN_OPTIONS += " -c client_connection_check_interval=200"
+
+chosen_ports: set[int] = set()
 
 
 def choose_address() -> tuple[str, int]:
     """Returns a free port at this process's own loopback address, where nobody takes it while its server is down."""
     host = "127.{}.{}.{}".format(*(0x400000 + os.getpid()).to_bytes(3))
-    with socket.create_server((host, 0)) as listener:
-        return host, listener.getsockname()[1]
+    while True:
+        with socket.create_server((host, 0)) as listener:
+            if (port := listener.getsockname()[1]) not in chosen_ports:
+                chosen_ports.add(port)
+                return host, port
 
 
 class Postgres:
     def __init__(self, stack: ExitStack, data: Path) -> None:
         self.stack, self.data, self.log = stack, data, data.with_suffix(".log")
         self.process: subprocess.Popen[bytes] | None = None
-        self.host, self.port = choose_address()
+        self.listen_at(*choose_address())
+
+    def listen_at(self, host: str, port: int) -> None:
+        """The server must be stopped."""
+        self.host, self.port = host, port
         self.address = f"{self.host}:{self.port}"
         self.configure({"listen_addresses": self.host, "port": str(self.port)})
 
-    def url(self, login: str) -> str:
-        return f"postgres://{login}@{self.address}/postgres"
+    def url(self, login: str, database: str = "postgres") -> str:
+        return f"postgres://{login}@{self.address}/{database}"
 
     def configure(self, settings: dict[str, str]) -> None:
         with (self.data / "postgresql.conf").open("a") as file:
@@ -82,11 +97,12 @@ class Postgres:
         query = "SELECT FROM pg_stat_replication WHERE sync_state = 'sync'"
         wait_until("the standby follows", lambda: primary.count(query))
 
-    def psql(self, *arguments: str) -> list[str]:
-        return ["psql", "-XAtq", "--set=ON_ERROR_STOP=1", self.url("admin"), *arguments]
+    def psql(self, *arguments: str, database: str = "postgres") -> list[str]:
+        return ["psql", "-XAtq", "--set=ON_ERROR_STOP=1", self.url("admin", database), *arguments]
 
-    def run_sql(self, statement: str) -> str:
-        return run_program(*self.psql("-c", statement), env=os.environ | {"PGOPTIONS": ADMIN_OPTIONS})
+    def run_sql(self, statement: str, database: str = "postgres") -> str:
+        command = self.psql("-c", statement, database=database)
+        return run_program(*command, env=os.environ | {"PGOPTIONS": ADMIN_OPTIONS})
 
     def count(self, query: str) -> int:
         return int(self.run_sql(f"SELECT count(*) FROM ({query}) AS found"))
@@ -107,22 +123,29 @@ class Postgres:
         return client
 
 
+def create_cluster(stack: ExitStack, data: Path) -> Postgres:
+    """Returns a new server, which has not started yet."""
+    options = ["--username=admin", "--encoding=UTF8", "--locale=C", "--no-sync", "--wal-segsize=1"]
+    run_program("initdb", *options, data, cwd=data.parent, **AS_POSTGRES)
+    (data / "pg_hba.conf").write_text("\n".join(ACCESS_RULES))
+
+    server = Postgres(stack, data)
+    server.configure(SETTINGS)
+    return server
+
+
+def create_roles(server: Postgres) -> None:
+    logins = (f"CREATE ROLE {login} LOGIN PASSWORD '{PASSWORD}' IN ROLE razz_dealer, razz_cashier" for login in LOGINS)
+    server.run_sql(f"""CREATE ROLE razz_dealer; CREATE ROLE razz_cashier; CREATE ROLE razz_analyst;
+        CREATE ROLE owner LOGIN; ALTER DATABASE postgres OWNER TO owner; {"; ".join(logins)}""")
+
+
 def create_template(binary: Path, folder: Path) -> None:
     """Creates the cluster `data`, and the dealers' keys and settings in `razz`."""
-    options = ["--username=admin", "--encoding=UTF8", "--locale=C", "--no-sync", "--wal-segsize=1"]
-    run_program("initdb", *options, "data", cwd=folder, **AS_POSTGRES)
-    rules = ["host all,replication admin,owner 127.0.0.0/8 trust", "host all all 127.0.0.0/8 md5"]
-    (folder / "data/pg_hba.conf").write_text("\n".join(rules))
-
     with ExitStack() as stack:
-        server = Postgres(stack, folder / "data")
-        server.configure(SETTINGS)
+        server = create_cluster(stack, folder / "data")
         server.start()
-
-        server.run_sql("""CREATE ROLE razz_dealer; CREATE ROLE razz_cashier; CREATE ROLE razz_analyst;
-            CREATE ROLE owner LOGIN; ALTER DATABASE postgres OWNER TO owner""")
-        for login in LOGINS:
-            server.run_sql(f"CREATE ROLE {login} LOGIN PASSWORD '{PASSWORD}' IN ROLE razz_dealer, razz_cashier")
+        create_roles(server)
 
         urls = ["--database", server.url(LOGINS[0]), "--owner-database", server.url("owner")]
         run_program(binary, "init", "razz", "--http-json", *urls, cwd=folder, env=os.environ | {"PGPASSWORD": PASSWORD})
@@ -137,7 +160,7 @@ def start_pooler(stack: ExitStack, folder: Path, server: Postgres) -> str:
     (folder / "logins.txt").write_text("".join(f'"{login}" "{PASSWORD}"\n' for login in LOGINS))
     lines = [
         "[databases]",
-        f"postgres = host={server.host} port={server.port}",
+        f"* = host={server.host} port={server.port}",
         "[pgbouncer]",
         f"listen_addr = {host}",
         f"listen_port = {port}",

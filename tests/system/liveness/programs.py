@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -20,6 +21,11 @@ T = TypeVar("T")
 
 class Failed(Exception):
     """A call, a statement or a program has failed."""
+
+
+def say(text: str) -> None:
+    """Prints a line with the time, in the zone of the servers' logs."""
+    print(f"{datetime.now(UTC):%H:%M:%S} {text}")
 
 
 def attempt(work: Callable[[], T]) -> T | None:

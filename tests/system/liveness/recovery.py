@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from caller import TRAFFIC, Caller
 from dealer import Dealer
-from oracles import WINDOW_SECONDS, Window, say
+from oracles import WINDOW_SECONDS, Window
 from postgres import LOGINS, MAX_SESSIONS, Postgres
-from programs import Failed, run_program, wait_until
+from programs import Failed, run_program, say, wait_until
 from room import Room
 
 # The dealer checks a table at which nothing is due every ten seconds.

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from caller import Caller
 from dealer import Dealer, fill_pool
 from postgres import LOGINS, MAX_SESSIONS, PASSWORD, Postgres, start_pooler
-from programs import new_folder, run_program, wait_until
+from programs import run_program, wait_until
 
 # The default of --database-connections.
 POOL_SIZE = 8
@@ -37,9 +37,9 @@ SETUPS = {
 class Room:
     """All its processes and files last until the stack closes."""
 
-    def __init__(self, stack: ExitStack, binary: Path, template: Path, setup: Setup) -> None:
+    def __init__(self, stack: ExitStack, binary: Path, template: Path, folder: Path, setup: Setup) -> None:
         self.stack, self.binary, self.template, self.setup = stack, binary, template, setup
-        self.folder = new_folder(stack, template)
+        self.folder = folder
         # The first one is the primary.
         self.servers: list[Postgres] = []
         self.hosts = ""

@@ -97,8 +97,8 @@ class Node:
             return status == 200 and (role == "primary" or json.loads(text).get("replication_state") == "streaming")
         return False
 
-    def run_sql(self, statement: str) -> str:
-        return run_program("psql", "-XAt", f"postgres://admin@{self.address}/postgres", "-c", statement)
+    def run_sql(self, statement: str, database: str = "postgres") -> str:
+        return run_program("psql", "-XAt", f"postgres://admin@{self.address}/{database}", "-c", statement)
 
     def list_confirming_standbys(self) -> set[str]:
         query = "SELECT application_name FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')"

@@ -35,6 +35,15 @@ def choose(names: Collection[str]) -> list[str]:
     return [name for name in names if name in CHOICES] or list(names)
 
 
+def find_holds(cluster: Cluster, route: str) -> Iterator[str]:
+    """No fault here loses a confirmed commit, so none may hold the room, not even for a moment."""
+    for log in Path("logs").glob(f"{route}-*-dealer.log"):
+        lines = (line for line in log.read_text().splitlines() if " held address=" in line)
+        yield from (f"{log.stem} was held: {line}" for line in lines)
+    if cause := cluster.leader.run_sql("SELECT lost FROM stamps WHERE lost IS NOT NULL", route):
+        yield f"a hold was stored: {cause}"
+
+
 def find_problems(cluster: Cluster, route: str) -> Iterator[str]:
     cluster.create_database(route)
     urls = ["--database", cluster.url("dealer", route), "--owner-database", cluster.url("owner", route)]
@@ -55,6 +64,8 @@ def find_problems(cluster: Cluster, route: str) -> Iterator[str]:
         platform, auditor = Client([], fresh), Client([], fresh, token=fresh.issue_token("auditor", "alex"))
         for name, room in rooms.items():
             yield from (f"{name}: {problem}" for problem in sorted(set(room.find_problems(platform, auditor))))
+
+    yield from find_holds(cluster, route)
 
     # A finding makes this command fail.
     audit = run_program(BINARY, "reconcile", "--config", f"{route}/razz.toml", "--check-decks")

@@ -11,6 +11,7 @@ use razz_dealer::world::World;
 use sqlx::{Connection, PgConnection};
 use support::command::{Process, RunOutput, ServeProcess};
 use support::database::run;
+use support::fleet::stop_unheld;
 use support::journal::{self, Records};
 use support::wait::eventually;
 use support::witness::{KEY, LogSnapshot, Witness, start_log};
@@ -84,7 +85,7 @@ async fn failover_loses_no_commits() {
     for dealer in dealers.into_iter().chain([latest]) {
         dealer.wait_for_log("this server is a former primary");
         assert!(!dealer.log().contains("forked"), "{}", dealer.log());
-        assert_eq!(dealer.terminate(), Some(0));
+        stop_unheld(dealer);
     }
 
     let journal = journal::read(&journal_path);

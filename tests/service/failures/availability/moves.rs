@@ -6,7 +6,7 @@ use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, OutputWithTimeout, command_for};
 use support::database::{Cluster, run, url};
-use support::fleet::Fleet;
+use support::fleet::{Fleet, assert_never_held};
 use support::pooler::run_postgres_script;
 use support::requests::{TABLE, create, deal, deposit, get_table, settings, take_seat, void};
 use support::wait::eventually;
@@ -158,6 +158,7 @@ async fn moving_database_by_logical_replication_loses_no_hands() {
     new.restart();
     void_with_retries(&mut client, &open).await;
     assert_eq!(count_exported_hands(&fleet.database.dealer_url()), HANDS_DEALT);
+    assert_never_held(&serve);
     fleet.reconcile().await;
     // Drop the database while its server is still running.
     drop(fleet);
@@ -179,4 +180,5 @@ async fn dealer_survives_failover_followed_by_pg_upgrade() {
     run_manual_block("Finish", 1, &pair.fleet, [&pair.first, &pair.second]);
     assert_eq!(count_exported_hands(&pair.fleet.database.dealer_url()), HANDS_DEALT);
     assert!(!serve.log().contains("former primary"), "{}", serve.log());
+    assert_never_held(&serve);
 }

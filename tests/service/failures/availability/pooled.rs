@@ -3,7 +3,7 @@
 use razz_dealer::lab::players::Bots;
 use razz_dealer::store::postgres::PostgresSettings;
 use support::errors::{NOT_ACKNOWLEDGED, assert_error_in};
-use support::fleet::Fleet;
+use support::fleet::{Fleet, stop_unheld};
 use support::pooler::Pooler;
 use support::relay::Relay;
 use support::requests::deposit;
@@ -39,7 +39,7 @@ async fn dealer_behind_poolers_follows_failover() {
         (last, _) = send_with_retries(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
 
-    assert_eq!(dealer.terminate(), Some(0));
+    stop_unheld(dealer);
     pair.fleet.reconcile().await;
 }
 

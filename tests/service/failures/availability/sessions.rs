@@ -9,6 +9,7 @@ use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, run};
 use support::database;
 use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error_in};
+use support::fleet::stop_unheld;
 use support::pooler::Pooler;
 use support::six_max::Request;
 use support::wait::eventually;
@@ -112,7 +113,7 @@ async fn number_of_database_sessions_stays_bounded_while_standby_is_down() {
     pair.second.restart();
     for (number, dealer) in dealers.into_iter().chain([late]).enumerate() {
         send_with_retries(&mut dealer.client().await, &Request::Deposit(deposit(&format!("after-{number}")))).await;
-        assert_eq!(dealer.terminate(), Some(0));
+        stop_unheld(dealer);
     }
     pair.fleet.reconcile().await;
 }

@@ -6,6 +6,7 @@ use razz_dealer::lab::players::Bots;
 use razz_dealer::world::Stopwatch;
 use support::database::run;
 use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error, assert_error_in};
+use support::fleet::stop_unheld;
 use support::six_max::{SixMaxTable, next_request, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::eventually_within;
@@ -91,7 +92,7 @@ async fn dealer_stuck_on_former_primary_stops_serving() {
         last = send_ok(&mut client, &next_request(&mut table, &mut bots, &last)).await;
     }
 
-    assert_eq!(cut_off.terminate(), Some(0));
-    assert_eq!(reaches_both.terminate(), Some(0));
+    stop_unheld(cut_off);
+    stop_unheld(reaches_both);
     pair.fleet.reconcile().await;
 }

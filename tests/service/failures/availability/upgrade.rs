@@ -9,7 +9,7 @@ use razz_dealer::store::Store;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, Process};
 use support::database::run;
-use support::fleet::Fleet;
+use support::fleet::{Fleet, stop_unheld};
 use support::journal::{self, Records};
 use support::six_max::{SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
@@ -61,7 +61,7 @@ async fn old_dealers_keep_serving_during_compatible_migration() {
     assert_eq!((&report["retries"], &report["errors"]), (&0.into(), &serde_json::json!({})), "{report}");
 
     for dealer in [first, second, third] {
-        assert_eq!(dealer.terminate(), Some(0));
+        stop_unheld(dealer);
     }
     Records::from_postgres(&fleet.database.owner_url()).await.assert_matches(&journal::read(&journal_path));
     fleet.reconcile().await;

@@ -13,6 +13,7 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::world::World;
 use support::command::{Process, RunOutput, ServeProcess, command, free_address, run};
 use support::database::{Cluster, Database};
+use support::fleet::{assert_never_held, stop_unheld};
 use support::journal::{self, Records};
 use support::wait::eventually;
 use support::witness::{LogSnapshot, Witness, start_log};
@@ -107,7 +108,7 @@ impl Deployment {
     pub fn restart_oldest(&mut self) {
         let dealer = self.dealers.remove(0);
         let addr = dealer.addr();
-        assert_eq!(dealer.terminate(), Some(0), "a clean shutdown");
+        stop_unheld(dealer);
         self.dealers.push(self.serve(addr));
     }
 
@@ -122,6 +123,7 @@ impl Deployment {
                 let drawn = self.dice.below(self.addrs.len() as u64);
                 let dealer = self.dealers.remove(usize::try_from(drawn).expect("a dealer"));
                 let addr = dealer.addr();
+                assert_never_held(&dealer);
                 dealer.kill();
                 self.dealers.push(self.serve(addr));
                 self.sleep_randomly(100, 300).await;
@@ -166,7 +168,7 @@ impl Deployment {
         println!("{killed} kills of a {victim:?} in a round: {report}");
 
         for dealer in self.dealers.drain(..) {
-            assert_eq!(dealer.terminate(), Some(0), "a clean shutdown");
+            stop_unheld(dealer);
         }
         killed
     }

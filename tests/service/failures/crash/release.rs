@@ -9,7 +9,7 @@ use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{Process, RunOutput, ServeProcess, command, command_for, free_address};
 use support::database::run;
-use support::fleet::Fleet;
+use support::fleet::{Fleet, stop_unheld};
 use support::journal::{self, Records};
 use support::requests::{ONE_HOUR, STAKES, TABLE, create, deposit, fresh_id, settings, withdraw};
 use support::wait::eventually;
@@ -147,7 +147,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     };
     let replace = |old: ServeProcess, version, number| {
         block_in_place(|| {
-            assert_eq!(old.terminate(), Some(0));
+            stop_unheld(old);
             serve(version, number)
         })
     };
@@ -201,7 +201,8 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     // Of the 24 hands that were awaited after the finish, one at each of the 8 tables may have been under way.
     assert!(hands_by_format(&fleet).await.1 >= 24 - 8, "the new rules are in force without a restart");
 
-    assert_eq!([first.terminate(), second.terminate()], [Some(0); 2]);
+    stop_unheld(first);
+    stop_unheld(second);
     let requests = [journal::read(journal_path.as_ref()), Vec::from_iter(requests)].concat();
     Records::from_postgres(&fleet.database.owner_url()).await.assert_matches(&requests);
     witness.assert_consistent(&LogSnapshot::from_postgres(&fleet.database.owner_url()).await);

@@ -9,7 +9,7 @@ use std::time::Duration;
 use razz_dealer::client::reason;
 use razz_dealer::pb;
 use support::command::{Process, ServeProcess, command, command_for, free_address};
-use support::fleet::Fleet;
+use support::fleet::{Fleet, stop_unheld};
 use support::six_max::{Request, SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::TIMEOUT;
@@ -67,7 +67,7 @@ async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
         ]))
     };
     let upgrade = |old: ServeProcess, number| {
-        assert_eq!(old.terminate(), Some(0));
+        stop_unheld(old);
         serve(next_version, number)
     };
 
@@ -103,5 +103,7 @@ async fn current_and_next_versions_serve_together_during_rolling_upgrade() {
 
     stop.store(true, Ordering::Relaxed);
     Caller::report(callers).await;
+    stop_unheld(first);
+    stop_unheld(second);
     print!("{}", run_as_owner(&fleet, "reconcile"));
 }
