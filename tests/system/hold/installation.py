@@ -91,14 +91,19 @@ class Installation:
             dealer.wait_until_ready()
             self.platform.use(dealer)
 
-    def wait_until_all_have_seen(self) -> None:
-        """Waits until the webhook, the watcher and the witnesses have the latest payment."""
+    def wait_until_published(self) -> None:
+        """Waits until the webhook and the watcher have the latest payment."""
         request_id = self.platform.acknowledged[-1][1]["requestId"]
         wait_until("the webhook has the last payment", lambda: request_id in self.webhook.request_ids)
-        database, leaves = self.store.database, self.store.database.count_leaves()
-        wait_until("the log is complete", lambda: int(database.query("SELECT size FROM tlog_head")) >= leaves)
-        self.watcher.check(database)
+        if self.is_signed:
+            leaves = self.store.database.count_leaves()
+            wait_until("the last payment is signed", lambda: self.watcher.read(self.store.database) >= leaves)
+        self.watcher.check()
 
+    def wait_until_all_have_seen(self) -> None:
+        self.wait_until_published()
+
+        leaves = self.store.database.count_leaves()
         deadline = time.monotonic() + SECONDS_TO_SAVE_WITNESS
         while time.monotonic() < deadline and any(dealer.read_witness_size() < leaves for dealer in self.dealers):
             time.sleep(0.1)
@@ -113,4 +118,4 @@ class Installation:
             raise Failed(f"a hold is stored, although nothing was lost: {cause}")
 
         self.platform.check_books(self.store.database)
-        self.watcher.check(self.store.database)
+        self.wait_until_published()

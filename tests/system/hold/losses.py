@@ -8,7 +8,7 @@ from functools import partial
 from dealer import PLAYERS, Json, Refused, deposit, find_holds, receive
 from installation import Installation
 from machines import Machine
-from model import METHODS, State, Verdict, is_former_primary, judge_move, judge_restore
+from model import METHODS, Backup, State, Verdict, is_refused_by_link, judge_move, judge_restore
 from outsiders import WALLET, Call, is_hold
 from programs import Failed, Loops, attempt, say, wait_until
 from stores import Database
@@ -17,6 +17,7 @@ SECONDS_TO_FOLLOW = 2
 SECONDS_BETWEEN_CALLS = 0.05
 # A dealer that still worked would sign and deliver within this time.
 SECONDS_OF_SILENCE = 1.5
+SECONDS_TO_RECONNECT = 3
 # Every backup has this wallet, also that from 0.8.0.
 READ = ("Wallet/GetWallet", {"playerId": PLAYERS[0]})
 RECORDS = ("wallet_records", "table_records", "hand_records", "staff_records")
@@ -92,6 +93,19 @@ def expect_explanation(dealer: Machine, verdict: Verdict) -> None:
         raise Failed(f"{dealer.name} should explain the verdict {verdict.name}, but says: {lines[-1]}")
 
 
+def expect_running_dealers_to_stop(
+    silence: Silence, state: State, dealers: list[Machine], backup: Backup, verdict: Verdict
+) -> list[Machine]:
+    """Returns those that have reached the database, and so have found the verdict."""
+    reaching = [dealer for dealer in dealers if not is_refused_by_link(state, dealer.kind, backup)]
+    for dealer in reaching:
+        expect_exit(silence, dealer, 3)
+        expect_explanation(dealer, verdict)
+    if reaching != dealers:
+        time.sleep(SECONDS_TO_RECONNECT)
+    return reaching
+
+
 def start_held(room: Installation, silence: Silence, dealer: Machine, verdict: Verdict) -> None:
     room.start(dealer)
     if room.is_sqlite:
@@ -162,7 +176,8 @@ def check_hold_lasts(room: Installation, silence: Silence, dealers: list[Machine
     silence.end()
     if bool(room.read_stored_hold()) != (Verdict.LOST in verdicts):
         raise Failed(f"the verdicts are {verdicts}, but the stored hold is '{room.read_stored_hold()}'")
-    room.watcher.check(room.store.database)
+    room.watcher.read(room.store.database)
+    room.watcher.check()
 
 
 def wait_until_all_serve(room: Installation) -> None:
@@ -225,13 +240,9 @@ def restore(room: Installation, state: State, how: str) -> None:
         for dealer in awake if keeps_running else []:
             silence.demand_of(dealer)
 
-    if keeps_running and is_former_primary(state.backup):
-        time.sleep(2 * SECONDS_OF_SILENCE)
-        room.operate("recover", "--hold")
-    elif keeps_running:
-        for dealer in awake:
-            expect_exit(silence, dealer, 3)
-            expect_explanation(dealer, Verdict.LOST)
+    if keeps_running:
+        if not expect_running_dealers_to_stop(silence, state, awake, state.backup, Verdict.LOST):
+            room.operate("recover", "--hold")
     else:
         if how == "manual":
             room.operate("recover", "--hold")
@@ -260,7 +271,7 @@ def restore(room: Installation, state: State, how: str) -> None:
     room.check_not_held()
 
 
-def move(room: Installation, method: str) -> None:
+def move(room: Installation, state: State, method: str) -> None:
     keeps_running = method == "template"
     room.wait_until_all_have_seen()
     if not keeps_running:
@@ -272,8 +283,8 @@ def move(room: Installation, method: str) -> None:
         silence = Silence(room, contents)
         for dealer in room.dealers:
             silence.demand_of(dealer)
-    for dealer in room.dealers if keeps_running else []:
-        expect_exit(silence, dealer, 3)
+    if keeps_running:
+        expect_running_dealers_to_stop(silence, state, room.dealers, Backup(method, state.address), Verdict.COPY)
     check_hold_lasts(room, silence, room.dealers, [judge_move(method)] * len(room.dealers))
 
     room.operate("recover", "--moved")

@@ -29,7 +29,7 @@ def play(binary: Path, stack: ExitStack, folder: Path, sequence: str) -> None:
             case ["restore", how]:
                 losses.restore(room, state, how)
             case ["move", method]:
-                losses.move(room, method)
+                losses.move(room, state, method)
             case [name, *arguments]:
                 honest_events.play_through(room, name, *arguments)
         state = advance(state, step)

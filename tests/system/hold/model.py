@@ -110,10 +110,13 @@ def begin(route: str, log: str, dealers: tuple[str, ...]) -> State:
     return State(route, log, dealers, backup=backup)
 
 
-def is_former_primary(backup: Backup) -> bool:
-    """A running dealer never uses a server on an earlier timeline. So it answers nothing, but cannot store the loss."""
+def is_refused_by_link(state: State, machine: str, backup: Backup) -> bool:
+    """A running dealer never uses a server on an earlier timeline, or another database behind the same pooler. It then
+    answers nothing, but can neither store the loss nor exit."""
     method = METHODS[backup.method]
-    return not method.is_copy and backup.later_failovers > method.promotions
+    if method.has_own_server:
+        return not method.is_copy and backup.later_failovers > method.promotions
+    return state.route == "pgbouncer" or machine == "pooled"
 
 
 def is_possible(state: State, step: str) -> bool:
@@ -136,7 +139,7 @@ def is_possible(state: State, step: str) -> bool:
         case ["restore", "running"]:
             return not state.is_sqlite
         case ["restore", "sleeping"]:
-            return len(state.dealers) > 1 and not is_former_primary(state.backup)
+            return len(state.dealers) > 1 and not is_refused_by_link(state, state.dealers[-1], state.backup)
         case ["restore", "elsewhere"]:
             return METHODS[state.backup.method].has_own_server
     return not (state.is_sqlite and step in POSTGRES_EVENTS)

@@ -3,7 +3,7 @@
 import json
 import random
 import threading
-from collections import Counter
+from collections import Counter, defaultdict
 from contextlib import ExitStack
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -96,18 +96,22 @@ class WebhookHandler(BaseHTTPRequestHandler):
 
 
 class Watcher:
-    """Keeps the longest history that was signed under each name."""
+    """Keeps each history that it has seen signed, with the name of its log."""
 
     def __init__(self) -> None:
-        self.histories: dict[str, list[str]] = {}
+        self.histories: dict[str, list[list[str]]] = defaultdict(list)
 
-    def check(self, database: Database) -> None:
+    def read(self, database: Database) -> int:
+        """Returns the size of the stored checkpoint."""
         if not (checkpoint := database.query("SELECT checkpoint FROM tlog_head WHERE checkpoint IS NOT NULL")):
-            return
+            return 0
         name, size, *_ = checkpoint.splitlines()
         leaves = database.query(f"SELECT leaf FROM tlog_leaves WHERE n < {size} ORDER BY n").splitlines()
+        self.histories[name].append(leaves)
+        return int(size)
 
-        shorter, longer = sorted((self.histories.get(name, []), leaves), key=len)
-        if longer[: len(shorter)] != shorter:
-            raise Failed(f"the log {name} has two histories")
-        self.histories[name] = longer
+    def check(self) -> None:
+        for name, histories in self.histories.items():
+            longest = max(histories, key=len)
+            if any(history != longest[: len(history)] for history in histories):
+                raise Failed(f"the log {name} has two histories")

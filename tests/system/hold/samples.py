@@ -11,11 +11,12 @@ PINNED = [
     # Nobody has a witness, so only the operator's command holds this room.
     "two-hosts signed pod backup:async failover join:pod restore:stopped switchover",
     "one-host unsigned disk second-room join:pooled crash leave backup:snapshot restore:elsewhere return",
-    "pgbouncer signed disk,pod backup:template restore:sleeping restart move:template",
+    # The dealer's connections to the pooler outlast the swap.
+    "pgbouncer signed disk restart backup:template restore:running",
     "one-host 0.8.0 pod restore:manual pg-upgrade restart-all",
     "one-host signed pod backup:dump restore:stopped vacuum freeze repack move:dump",
-    "two-hosts unsigned pod standby-dealer move:snapshot backup:dump-fresh restore:running",
-    "one-host signed disk join:disk kill-dealer restart-dealer move:dump-fresh",
+    "two-hosts unsigned pod,pod standby-dealer move:snapshot backup:dump-fresh restore:sleeping",
+    "one-host signed disk join:disk restart-dealer move:template move:dump-fresh",
     "sqlite 0.8.0 disk move-folder backup:no-wal restore:stopped move:file",
     "sqlite signed pod kill-dealer backup:file restore:stopped",
 ]
