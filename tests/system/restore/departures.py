@@ -194,8 +194,8 @@ def check(terminal: Terminal) -> None:
     wait_for(lambda: not room.seated("idle") and not room.seated("closed since"))
     room.restore()
 
-    each_departure_is_listed_once_before_the_payments(room)
     seamless_and_unknown_currencies_are_rejected(room)
+    each_departure_is_listed_once_before_the_payments(room)
     no_deposit_is_suggested_for_a_seamless_wallet(room)
     lines = [line for line in room.list_lost() if line["playerId"] != "seamless"]
     suggested = missing_chips_and_unsettled_hands_are_left_to_the_operator(room, lines)

@@ -26,8 +26,10 @@ from terminal import (
 )
 
 OLDEST, NEWEST = (ROOT / "tests/compat/releases" / commit for commit in ("380791b", "f8e0dd4"))
-LOST_REVOCATION = """INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash)
-    SELECT max(number) + 1, 'revoke', 'till-3', 'Stolen', 'olga', 'lost', {hash} FROM staff_records"""
+LOST_REVOCATION = """
+    INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash, stored_at)
+    SELECT number + 1, 'revoke', 'till-3', 'Stolen', 'olga', 'lost', request_hash, stored_at
+    FROM staff_records ORDER BY number DESC LIMIT 1"""
 SQLITE_BACKUP = "backups/razz-2027-01-31.db"
 
 
@@ -58,7 +60,7 @@ def install_postgres(terminal: Terminal, server: Node, folder: Path) -> None:
     server.sql("SET ROLE owner;" + gzip.decompress((folder / "database.sql.gz").read_bytes()).decode())
 
     terminal.run(f"pg_dump --format custom --file razz.dump {server.psql[-1]}")
-    server.sql(LOST_REVOCATION.format(hash="sha256('')"))
+    server.sql(LOST_REVOCATION)
 
 
 def install_sqlite(terminal: Terminal, folder: Path) -> None:
@@ -67,7 +69,7 @@ def install_sqlite(terminal: Terminal, folder: Path) -> None:
 
     with closing(sqlite3.connect(terminal.folder / "razz.db", isolation_level=None)) as database:
         database.execute("VACUUM INTO ?", (str(terminal.folder / SQLITE_BACKUP),))
-        database.execute(LOST_REVOCATION.format(hash="zeroblob(32)"))
+        database.execute(LOST_REVOCATION)
 
 
 def repeat_the_file(terminal: Terminal) -> str:
