@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 from node import Node, start_node
-from support import BINARY, FREE_PORTS, Object, attempt, background, pod_templates, render, run, wait_until
+from support import BINARY, FREE_PORTS, PATIENCE, Object, attempt, background, pod_templates, render, run, wait_until
 
 DEPOSIT = '{"call": "Deposit", "playerId": "zoe", "amount": 5, "requestId": "bank-1"}'
 
@@ -43,7 +43,7 @@ class Pod:
         with self.node.serve(self.name, self.command, self.env) as dealer:
             yield dealer
             dealer.terminate()
-            assert dealer.wait() == 0
+            assert dealer.wait(PATIENCE) == 0
 
     @contextmanager
     def held(self, cause: str) -> Iterator[subprocess.Popen[bytes]]:

@@ -150,6 +150,11 @@ class Image(unittest.TestCase):
         self.assertEqual((SCRATCH / "volume-witness-1/witness").stat().st_uid, 10001)
         self.assertIn("already started", run(*containers["dealer-1"].entrypoint("tlog", "start", **settings)))
 
+        # A restore must work although the dealer cannot write to /keys, and must tell the new verifier key.
+        run(*containers["dealer-1"].entrypoint("recover", "--hold", **settings))
+        output = run(*containers["dealer-1"].entrypoint("recover", "--resume", "-", **settings))
+        self.assertRegex(output, re.escape(environment("log-key")["LOG_NAME"]) + r"/\S+\+[0-9a-f]{8}\+")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -65,7 +65,7 @@ def check_new_log_key(terminal: Terminal, server: Node) -> None:
     terminal.run("rm keys/log-2.key && docker compose run --rm log-key")
     assert checkpoint(server) == ""
 
-    terminal.run("docker compose run --rm dealer-1 tlog start")
+    terminal.run(block("dealer-1 tlog start", KEYS_PAGE))
     assert checkpoint(server).startswith("razz-dealer/")
 
 
