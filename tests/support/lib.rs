@@ -32,6 +32,7 @@ pub mod forger;
 pub mod fuzz;
 pub mod http2;
 pub mod journal;
+pub mod kills;
 pub mod log_diff;
 pub mod low_cards;
 pub mod model;

@@ -14,6 +14,7 @@ use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
 use crate::store::postgres::{
     Migrated, PostgresSettings, PostgresStore, UpgradeOutcome, upgrade_database_schema as upgrade_schema, url_warnings,
 };
+use crate::store::schema::require_complete_schema;
 use crate::store::sqlite::SqliteStore;
 use crate::store::{Store, StoreError};
 use crate::telemetry::write_to_stderr;
@@ -72,6 +73,14 @@ async fn open_sqlite(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
 /// Call this only before opening the database, because closing a file releases this process's SQLite locks on it.
 pub(in crate::cli) fn check_readable(path: &Path) -> io::Result<()> {
     File::open(path).and_then(|mut file| file.read(&mut [0])).map(drop)
+}
+
+/// Fails if a unique key is missing. Without one, a retried payment is booked twice, or two dealers both commit the
+/// same turn.
+pub(in crate::cli) async fn require_unique_keys(store: &dyn Store) -> anyhow::Result<()> {
+    let Some(schema) = store.parts().schema else { return Ok(()) };
+    let missing = schema.missing_keys().await.context("cannot check the unique keys")?;
+    Ok(require_complete_schema(&[], &missing)?)
 }
 
 /// Reports any warnings about the URL: as log lines in `serve`, or on standard error in other commands.

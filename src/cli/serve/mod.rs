@@ -21,6 +21,7 @@ use anyhow::Context;
 use futures_util::FutureExt;
 use futures_util::future::{OptionFuture, maybe_done};
 
+use super::args::database;
 use super::args::witness::WitnessFile;
 use super::exit::{CLEAN, UNAVAILABLE};
 use crate::config::{DatabaseUrl, ServeConfig};
@@ -77,7 +78,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     let guard = Arc::new(Guard::new(Arc::clone(&store), witness.as_ref().and_then(WitnessFile::load)));
     let build_dealer = async {
         let world = World::system();
-        start::require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
+        database::require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
         let keys = start::prepare_deck_keys(&url, keys, &*store, &world).await?;
         start::wait_while_held(&url, &guard, &announcer).await.with_context(|| format!("database {url}"))?;
 

@@ -13,7 +13,6 @@ use crate::cli::exit::is_permanent;
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::dealer::Limits;
 use crate::fairness::SealingKeys;
-use crate::store::schema::require_complete_schema;
 use crate::store::{Store, Writable};
 use crate::tlog::hold::Guard;
 use crate::world::World;
@@ -31,14 +30,6 @@ pub(super) async fn open_database(
         tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
     }
     database_guard::open(url, &config.postgres).await
-}
-
-/// Fails if a unique key is missing. Without one, a retried payment is booked twice, or two dealers both commit the
-/// same turn.
-pub(super) async fn require_unique_keys(store: &dyn Store) -> anyhow::Result<()> {
-    let Some(schema) = store.parts().schema else { return Ok(()) };
-    let missing = schema.missing_keys().await.context("cannot check the unique keys")?;
-    Ok(require_complete_schema(&[], &missing)?)
 }
 
 /// Returns the configured deck keys, or else those next to an SQLite database. Fails if the current key was retired.

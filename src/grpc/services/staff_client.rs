@@ -1,5 +1,5 @@
-//! In-process calls for `recover --resume`. They go through the services' own handlers, so they are validated and hashed
-//! like a platform's requests, and a platform's later retry is recognised.
+//! In-process calls for `recover --resume`. They go through the services' own handlers, so they are validated and
+//! hashed like a platform's requests, and a platform's later retry is recognised.
 
 use std::sync::Arc;
 
@@ -58,8 +58,9 @@ macro_rules! calls {
         impl StaffClient {
             pub async fn send(&self, call: Call) -> Result<(), Status> {
                 match call {
-                    $(Call::$name(request) => self.$service.$method(self.wrap(request)).await.map(drop),)+
+                    $(Call::$name(request) => drop(self.$service.$method(self.wrap(request)).await?),)+
                 }
+                Ok(())
             }
         }
     };

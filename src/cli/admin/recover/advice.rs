@@ -2,9 +2,9 @@
 
 use prost::Message;
 use serde_json::json;
-use tonic::Status;
 
 use super::shared::SEAMLESS_REFERENCE;
+use crate::client::FailedCall;
 use crate::grpc::{Call, StaffClient};
 use crate::ledger::HOUSE;
 use crate::pb;
@@ -42,7 +42,7 @@ pub(super) async fn advise_on_rejection(
     client: &StaffClient,
     call: &Call,
     reason: &str,
-) -> Result<Option<Advice>, Status> {
+) -> Result<Option<Advice>, FailedCall> {
     let (chips, advice) = match (reason, call) {
         ("BALANCE_TOO_LOW", Call::Withdraw(request)) => {
             let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
@@ -69,7 +69,7 @@ struct PlayerChips {
 }
 
 impl PlayerChips {
-    async fn read(client: &StaffClient, player: &str, currency: &str) -> Result<PlayerChips, Status> {
+    async fn read(client: &StaffClient, player: &str, currency: &str) -> Result<PlayerChips, FailedCall> {
         let balance = client.read_balance(player, currency).await?;
         if player == HOUSE {
             return Ok(PlayerChips { balance, tables: Vec::new() });

@@ -15,8 +15,8 @@ pub(super) const VOID_REASON: &str = "the database lost its latest records, so l
 /// How far a running dealer's clock may be ahead of this command's, in microseconds.
 const CLOCK_TOLERANCE: i64 = 5_000_000;
 
-/// Lists the open hands, voids the unfinished ones that were dealt before `void_before`, and settles those that are due.
-/// Returns the exit code.
+/// Lists the open hands, voids the unfinished ones that were dealt before `void_before`, and settles those that are
+/// due. Returns the exit code.
 pub(super) async fn recover_hands(
     dealer: &Dealer,
     dry_run: bool,

@@ -5,9 +5,9 @@ use std::time::{Duration, SystemTime};
 
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
-use tonic::Status;
 
 use crate::cli::args::staff::new_request_id;
+use crate::client::FailedCall;
 use crate::grpc::{JsonMembers, StaffClient};
 use crate::pb;
 
@@ -27,7 +27,7 @@ impl SetLevel {
     }
 
     /// Updates all open tables of the tournament. Play must be stopped, so that a repetition gives the same schedule.
-    pub async fn apply(&self, client: &StaffClient) -> Result<(), Status> {
+    pub async fn apply(&self, client: &StaffClient) -> Result<(), FailedCall> {
         let filter = pb::ListTablesRequest { currency: self.currency.clone(), ..Default::default() };
         let tables = client.read_tables(filter).await?;
         let tables: Vec<_> =
@@ -49,12 +49,16 @@ impl SetLevel {
         Ok(())
     }
 
-    fn refuse_currency(&self, found: &str) -> Status {
-        Status::failed_precondition(format!("the currency {:?} has {found}, but must have one", self.currency))
+    fn refuse_currency(&self, found: &str) -> FailedCall {
+        rejection(&format!("the currency {:?} has {found}, but must have one", self.currency))
     }
 
-    fn build_update(&self, table: &pb::Table, tournament: &pb::Tournament) -> Result<pb::UpdateTableRequest, Status> {
-        let refuse = |why: &str| Status::failed_precondition(format!("at table {}, {why}", table.table_id));
+    fn build_update(
+        &self,
+        table: &pb::Table,
+        tournament: &pb::Tournament,
+    ) -> Result<pb::UpdateTableRequest, FailedCall> {
+        let refuse = |why: &str| rejection(&format!("at table {}, {why}", table.table_id));
         let index = usize::from(self.level.get() - 1);
         let has_begun = table.level.as_ref().is_some_and(|current| current.number >= self.level.get().into());
         if !has_begun || index + 1 >= tournament.levels.len() {
@@ -73,10 +77,15 @@ impl SetLevel {
             table_id: table.table_id.clone(),
             settings: Some(pb::TableSettings { tournament, ..Default::default() }),
             update_mask: Some(prost_types::FieldMask { paths: vec!["tournament.levels".to_owned()] }),
-            request_id: new_request_id().map_err(|error| Status::unavailable(error.to_string()))?,
+            request_id: new_request_id().map_err(|error| FailedCall::new("", true, &error.to_string()))?,
             sit_players_out: false,
         })
     }
+}
+
+/// The API has no reason for a rejection that is made here.
+fn rejection(message: &str) -> FailedCall {
+    FailedCall::new("", false, message)
 }
 
 /// Returns how long the tournament's clock ran until it stopped, or `None` if it is running.

@@ -57,8 +57,8 @@ enum InvalidLine {
     Amount(String),
     #[error("{0}")]
     Fields(InvalidFields),
-    #[error("{SET_LEVEL} needs a \"currency\", and a \"level\" and \"minutesLeft\" of at least 1: {0}")]
-    Level(serde_json::Error),
+    #[error("{SET_LEVEL} takes only \"currency\", \"level\" and \"minutesLeft\", each once, with numbers from 1")]
+    Level,
 }
 
 /// Reads the whole list from a file, or for `-` from standard input.
@@ -103,7 +103,7 @@ fn parse_line(line: &str) -> Result<Action, InvalidLine> {
     }
 
     if call == SET_LEVEL {
-        return SetLevel::from_json(members).map(Action::SetLevel).map_err(InvalidLine::Level);
+        return SetLevel::from_json(members).map(Action::SetLevel).map_err(|_| InvalidLine::Level);
     }
     Call::from_json(&call, members).ok_or(InvalidLine::Call)?.map(Action::Call).map_err(InvalidLine::Fields)
 }
@@ -162,9 +162,9 @@ mod tests {
             (withdrawal("“amount”: 3"), "a typographic quote"),
             (r#"{"call": "ResumePlay", "requestId": "early"}"#.to_owned(), "one of these as its \"call\""),
             (format!("[{}]", withdrawal(r#""amount": 3"#)), "one JSON object"),
-            (level(r#""level": 1, "minutesLeft": 0"#), "expected a nonzero"),
-            (level(r#""level": 1, "minutesLeft": 1, "level": 2"#), "duplicate field"),
-            (level(r#""level": 1, "minutes": 10"#), "unknown field"),
+            (level(r#""level": 1, "minutesLeft": 0"#), "numbers from 1"),
+            (level(r#""level": 1, "minutesLeft": 1, "level": 2"#), "each once"),
+            (level(r#""level": 1, "minutes": 10"#), "takes only"),
         ];
 
         for (line, cause) in cases {

@@ -23,6 +23,7 @@ use crate::cli::args::database::{self, Mode};
 use crate::cli::args::times::Time;
 use crate::cli::args::witness::WitnessFile;
 use crate::cli::args::{deck_keys, zone};
+use crate::cli::output::with_warnings_printed;
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig, PostgresConfig, WitnessConfig};
 use crate::dealer::{Dealer, Decks};
 use crate::fairness::{SealingKey, SealingKeys};
@@ -121,7 +122,8 @@ pub(in crate::cli) async fn run_with(options: &Options) -> anyhow::Result<u8> {
     } else if options.list.old.is_some() {
         list::run(&options.list, &url, postgres).await
     } else if options.moved {
-        let witness = options.load_witness(&url);
+        // An unreadable witness is only logged, and the operator must learn that the move was checked without it.
+        let witness = with_warnings_printed(async { options.load_witness(&url) }).await;
         Box::pin(with_store(&url, postgres, Mode::Write, |store| hold::accept_move(store, witness))).await
     } else if let Some(file) = &options.resume {
         let restore = resume::Restore::read_inputs(options, &url, file)?;

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use anyhow::anyhow;
 
 use crate::cli::args::log_keys::{self, DefaultKeyFiles};
-use crate::cli::args::verifier_keys;
 use crate::cli::exit::{FINDING, RewordedError};
-use crate::cli::files;
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::Signer;
@@ -26,10 +24,7 @@ pub(super) struct LogKeyFiles {
 
 impl LogKeyFiles {
     pub fn load(url: &DatabaseUrl, config: &LogKeysConfig) -> anyhow::Result<LogKeyFiles> {
-        let mut roots = log_keys::load_configured_keys(config)?;
-        if roots.is_empty() {
-            roots = log_keys::load_default_keys(url)?;
-        }
+        let roots = log_keys::load_keys(url, config)?;
         let configured = config.files().map(Path::to_owned).collect();
         Ok(LogKeyFiles { roots, configured, default: DefaultKeyFiles::for_database(url) })
     }
@@ -42,8 +37,8 @@ impl LogKeyFiles {
                 None => Ok(None),
                 Some(_) => Err(anyhow!(
                     "the log is signed, but no log key was given, so nothing was changed. Add --tlog-key-file, or the \
-                     dealer's --config. If the key is lost, run `razz-dealer recover --hold`, create a key with a new name \
-                     with `razz-dealer tlog new-key`, and run `razz-dealer tlog start` with it"
+                     dealer's --config. If the key is lost, run `razz-dealer recover --hold`, create a key with a new \
+                     name with `razz-dealer tlog new-key`, and run `razz-dealer tlog start` with it"
                 )),
             };
         }
@@ -83,17 +78,8 @@ impl LogKeyFiles {
 /// Adds the verifier keys of a release to the `.pub` file beside a key file. It also adds the key file's own verifier
 /// keys if they are missing, because older evidence needs them.
 fn append_verifier_keys(key_file: &Path, time: Micros) -> anyhow::Result<()> {
-    let mut keys = verifiers_for_releases(&log_keys::load_key_file(key_file)?, &[time]);
-    let path = key_file.with_added_extension("pub");
-
-    let appended = verifier_keys::read_text_or_empty(&path).and_then(|mut text| {
-        keys.retain(|key| !text.contains(&key.to_string()));
-        if !text.is_empty() && !text.ends_with('\n') {
-            text.push('\n');
-        }
-        files::replace(&path, (text + &verifier_keys::format_lines(&keys)).as_bytes())
-    });
-    appended.map_err(|error| anyhow!("file {}: {error}", path.display()))
+    let keys = verifiers_for_releases(&log_keys::load_key_file(key_file)?, &[time]);
+    log_keys::append_verifier_keys(key_file, &keys).map(drop)
 }
 
 fn explain_log_error(error: LogError) -> anyhow::Error {

@@ -2,12 +2,10 @@
 
 use std::collections::HashMap;
 
-use tonic::Status;
-
 use super::advice::advise_on_rejection;
 use super::lines::{Action, Line};
 use super::shared::DEPARTURE_PREFIX;
-use crate::client::{is_unavailable, reason};
+use crate::client::FailedCall;
 use crate::grpc::{Call, StaffClient};
 use crate::text::escape_line;
 
@@ -45,8 +43,8 @@ fn subject_of(line: &Line) -> Subject<'_> {
 
 /// Repeats the lines, prints why any of them failed, and returns how many are done.
 ///
-/// After a rejection, the later lines of its subject wait, so that a later block on withdrawals cannot prevent an earlier
-/// withdrawal. Deposits also wait for every earlier seizure, because any of them may be a refund of its chips.
+/// After a rejection, the later lines of its subject wait, so that a later block on withdrawals cannot prevent an
+/// earlier withdrawal. Deposits also wait for every earlier seizure, because any of them may be a refund of its chips.
 pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow::Result<usize> {
     // The number of the line that each subject waits for.
     let mut awaited: HashMap<Subject<'_>, usize> = HashMap::new();
@@ -61,12 +59,12 @@ pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow
 
         if let Some(number) = awaited.get(&subject) {
             say!("line {}: {} waits for line {number}", line.number, line.name());
-        } else if let Err(status) = apply(client, &line.action).await {
-            if is_unavailable(&status) {
+        } else if let Err(failure) = apply(client, &line.action).await {
+            if failure.again {
                 let advice = format!("the room is still held, and it is safe to try again: line {}", line.number);
-                return Err(anyhow::Error::new(status).context(advice));
+                return Err(anyhow::Error::new(failure).context(advice));
             }
-            report_rejection(client, line, &status).await;
+            report_rejection(client, line, &failure).await;
             awaited.insert(subject, line.number);
         } else {
             done += 1;
@@ -79,7 +77,7 @@ pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow
     Ok(done)
 }
 
-async fn apply(client: &StaffClient, action: &Action) -> Result<(), Status> {
+async fn apply(client: &StaffClient, action: &Action) -> Result<(), FailedCall> {
     let call = match action {
         Action::Call(call) => call,
         Action::SetLevel(level) => return level.apply(client).await,
@@ -87,21 +85,20 @@ async fn apply(client: &StaffClient, action: &Action) -> Result<(), Status> {
 
     // A listed departure may already have happened, as when a repeated suspension has freed the seat.
     let is_listed_departure = matches!(call, Call::LeaveSeat(seat) if seat.request_id.starts_with(DEPARTURE_PREFIX));
-    match client.send(call.clone()).await {
-        Err(status) if is_listed_departure && reason(&status) == "NOT_SEATED" => Ok(()),
+    match client.send(call.clone()).await.map_err(FailedCall::from) {
+        Err(failure) if is_listed_departure && failure.reason == "NOT_SEATED" => Ok(()),
         result => result,
     }
 }
 
-async fn report_rejection(client: &StaffClient, line: &Line, status: &Status) {
-    let reason = reason(status);
-    let parts = [line.name(), &reason, status.message()].into_iter().filter(|part| !part.is_empty());
+async fn report_rejection(client: &StaffClient, line: &Line, failure: &FailedCall) {
+    let parts = [line.name(), &failure.reason, &failure.message].into_iter().filter(|part| !part.is_empty());
     say!("line {}: {}", line.number, escape_line(&parts.collect::<Vec<_>>().join(": ")));
 
     let Action::Call(call) = &line.action else { return };
-    match advise_on_rejection(client, call, &reason).await {
+    match advise_on_rejection(client, call, &failure.reason).await {
         Ok(Some(advice)) => advice.print(line.number),
         Ok(None) => {}
-        Err(error) => say!("line {}: The correction is unknown: {}", line.number, escape_line(error.message())),
+        Err(error) => say!("line {}: The correction is unknown: {}", line.number, escape_line(&error.message)),
     }
 }

@@ -13,6 +13,7 @@ use super::lines::{Action, Line, read_list};
 use super::release::LogKeyFiles;
 use super::shared::LOST_HANDS_WARNING;
 use super::{CALLER, Options, hold, load_deck_keys, release, repeat, stop};
+use crate::cli::args::database::require_unique_keys;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::cli::output::warn;
 use crate::config::DatabaseUrl;
@@ -22,7 +23,6 @@ use crate::grpc::{Call, StaffClient};
 use crate::history::rfc3339;
 use crate::ledger::HandId;
 use crate::record::Micros;
-use crate::store::schema::require_complete_schema;
 use crate::store::{Store, StoreError};
 use crate::tlog::hold::{Guard, Witness};
 use crate::world::World;
@@ -79,6 +79,10 @@ impl Restore {
 
         say!("the hold has ended, and play is stopped");
         say!("Start the dealers, unless they are waiting. When your platform is ready, run `razz-dealer resume-play`.");
+        // A failed listing leaves an empty file, and `kubectl exec` without `-i` passes on no input.
+        if lines.is_empty() {
+            warn("warning: the list was empty. If you did not expect that, run `razz-dealer recover --hold` now");
+        }
         Ok(CLEAN)
     }
 }
@@ -89,12 +93,6 @@ fn describe_missing_hold(last_release: Option<Micros>) -> String {
         "the room is not held, so nothing was changed.{} To begin a restore, run `razz-dealer recover --hold`",
         ended.unwrap_or_default()
     )
-}
-
-/// A failed load can leave out a unique key, without which a repeated payment is booked twice.
-async fn require_unique_keys(store: &dyn Store) -> anyhow::Result<()> {
-    let Some(schema) = store.parts().schema else { return Ok(()) };
-    Ok(require_complete_schema(&[], &schema.missing_keys().await?)?)
 }
 
 /// Stops play, voids the unfinished hands, and repeats the list. Returns the exit code.
@@ -153,8 +151,8 @@ fn is_void_of(line: &Line, hand: HandId) -> bool {
 /// A hand is not voided without its key unless the operator asks for it, because the key may only have been forgotten.
 fn advise_on_playable_hands(hands: &[HandId]) {
     say!(
-        "Name the missing deck keys with --key-file. Only if they are lost for good, insert the following at the top of \
-         the list. The evidence of these hands can then never prove their cards."
+        "Name the missing deck keys with --key-file. Only if they are lost for good, insert the following at the top \
+         of the list. The evidence of these hands can then never prove their cards."
     );
     for hand in hands {
         let (id, reason) = (json!(hand.to_string()), json!(VOID_REASON));

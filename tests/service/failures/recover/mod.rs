@@ -6,6 +6,7 @@ mod automatic;
 mod clock;
 mod damaged;
 mod restore;
+mod resume;
 mod table;
 
 use std::time::Duration;

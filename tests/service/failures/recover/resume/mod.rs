@@ -1,0 +1,188 @@
+//! Tests the steps of a restore with the real program: `recover --hold`, `--resume` and `--moved`.
+
+mod kills;
+mod lines;
+mod refusals;
+mod room;
+
+use std::fs;
+
+use razz_dealer::evidence::Verifier;
+use razz_dealer::pb;
+use support::command::{RunOutput, run};
+use support::requests::{TABLE, deal, deposit, player, resume_play, withdraw};
+use support::test_dealer::TestDb;
+
+use room::{Contents, IN_WALLET, LOG_NAME, Room, STACK, assert_exit, fetch_table, finish, payment, stop};
+
+support::on_both_stores!(
+    restore_repeats_what_was_lost_and_leaves_play_stopped,
+    each_restore_of_one_backup_gets_its_own_log,
+    planned_move_keeps_the_log_and_the_open_hand,
+);
+
+fn printed_verifier(ended: &RunOutput) -> Verifier {
+    let key = ended.out.lines().find_map(|line| line.strip_prefix("new verifier key: "));
+    key.unwrap_or_else(|| panic!("no key in: {}{}", ended.out, ended.err)).parse().expect("a verifier key")
+}
+
+async fn is_play_stopped(client: &mut razz_dealer::client::Client) -> bool {
+    let info = client.server.get_server_info(pb::GetServerInfoRequest::default()).await;
+    info.expect("the info").into_inner().play_stopped
+}
+
+async fn restore_repeats_what_was_lost_and_leaves_play_stopped(old: &TestDb) {
+    let (room, _) = Room::with_open_hand(old).await;
+    let db = room.copy(old).await;
+    let dealer = room.serve(old);
+    let mut client = dealer.client().await;
+    let payout = pb::WithdrawRequest { reference: "für \"ann\" 🂡".to_owned(), ..withdraw(1, 500) };
+    client.wallets.withdraw(payout.clone()).await.expect("paid out");
+    client.wallets.deposit(deposit(3, 40)).await.expect("paid in");
+    let exclusion = pb::SuspendPlayerRequest {
+        player_id: player(2),
+        reason: "Her own request".to_owned(),
+        request_id: "exclusion".to_owned(),
+        ..Default::default()
+    };
+    client.staff.suspend_player(exclusion.clone()).await.expect("excluded");
+    stop(dealer, client);
+
+    room.hold(&db);
+    let list_lost = || room.run(&db, &["recover", "--old", &old.dealer_url(), "--departures", ""]);
+    fs::write(room.path("lost.jsonl"), list_lost().out).expect("a list");
+    let mut resume = room.command(&db, &["recover", "--resume", "-"]);
+    resume.stdin(fs::File::open(room.path("lost.jsonl")).expect("the list"));
+    let resumed = finish(resume);
+
+    assert_exit(&resumed, 0, &["1 voided", "the hold has ended, and play is stopped"]);
+    let listed_again = list_lost();
+    assert_eq!((listed_again.code, &*listed_again.out), (Some(0), ""), "{}", listed_again.err);
+    assert_exit(&room.resume(&db, &[]), 2, &["not held, so nothing was changed. A restore ended its last hold at 20"]);
+
+    // The platform retries its requests, and then play resumes.
+    let dealer = room.serve(&db);
+    let mut client = dealer.client().await;
+    assert!(is_play_stopped(&mut client).await);
+    let retried = client.wallets.withdraw(payout).await.expect("a retry").into_inner().transfer.expect("a transfer");
+    client.staff.suspend_player(exclusion).await.expect("a retry");
+    let table = fetch_table(&mut client, TABLE).await;
+    client.staff.resume_play(resume_play()).await.expect("resumed");
+    client.wallets.deposit(deposit(3, 2)).await.expect("a new payment");
+    stop(dealer, client);
+
+    assert_eq!(retried.reference, "für \"ann\" 🂡");
+    assert_eq!(table.hand.expect("a hand").status(), pb::HandStatus::Voided);
+    assert_eq!(table.players.iter().map(|seat| seat.chips).collect::<Vec<_>>(), [STACK]);
+    let contents = Contents::read(&db).await;
+    assert_eq!((&contents.balances[..], contents.staff_records), (&[IN_WALLET - 500, IN_WALLET + STACK, 42][..], 1));
+    let verifier = printed_verifier(&resumed);
+    assert!(contents.checkpoint().verify([&verifier]).is_ok());
+    assert_eq!(contents.checkpoint().head().size, contents.log.leaves, "the dealer continues the new log");
+    let published = fs::read_to_string(room.path("tlog.key.pub")).expect("the verifier keys");
+    assert!(published.starts_with(&format!("{LOG_NAME}+")) && published.ends_with(&format!("\n{verifier}\n")));
+    db.reconcile().await;
+}
+
+async fn each_restore_of_one_backup_gets_its_own_log(backup: &TestDb) {
+    let (room, _) = Room::with_open_hand(backup).await;
+    let [first, second] = [room.copy(backup).await, room.copy(backup).await];
+    let restore = async |db: &TestDb| {
+        let resumed = room.resume(db, &[]);
+        let dealer = room.serve(db);
+        let mut client = dealer.client().await;
+        assert!(is_play_stopped(&mut client).await);
+        client.staff.resume_play(resume_play()).await.expect("resumed");
+        let number = fetch_table(&mut client, TABLE).await.next_hand_number;
+        client.dealer.deal(deal(number)).await.expect("a deal");
+        stop(dealer, client);
+        printed_verifier(&resumed)
+    };
+
+    // The third backup has the stop of the second restore, which was lifted.
+    let mut verifiers = vec![restore(&first).await, restore(&second).await];
+    verifiers.push(restore(&room.copy(&second).await).await);
+
+    let names: Vec<_> = verifiers.iter().map(Verifier::name).collect();
+    assert!(LOG_NAME < names[0] && names.is_sorted_by(|earlier, later| earlier < later), "{names:?}");
+    let published = fs::read_to_string(room.path("tlog.key.pub")).expect("the verifier keys");
+    assert_eq!(
+        published.lines().skip(1).collect::<Vec<_>>(),
+        Vec::from_iter(verifiers.iter().map(Verifier::to_string))
+    );
+}
+
+async fn planned_move_keeps_the_log_and_the_open_hand(old: &TestDb) {
+    let (room, _) = Room::with_open_hand(old).await;
+    let before = Contents::read(old).await;
+    let [db, stale] = [room.copy(old).await, room.copy(old).await];
+
+    let moved = room.run(&db, &["recover", "--moved"]);
+    let moved_again = room.run(&db, &["recover", "--moved"]);
+
+    assert_exit(&moved, 0, &["the hold has ended", "only if the move has lost nothing"]);
+    assert_exit(&moved_again, 0, &["was not held"]);
+    Contents::read(&db).await.assert_unchanged(&before);
+
+    // Once a dealer has seen more, the other copy is no longer a move.
+    let dealer = room.serve(&db);
+    let mut client = dealer.client().await;
+    assert!(!is_play_stopped(&mut client).await);
+    client.wallets.deposit(deposit(3, 1)).await.expect("paid in");
+    stop(dealer, client);
+    assert_exit(&room.run(&stale, &["recover", "--moved"]), 2, &["lacks what this dealer has seen"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn hold_stops_a_running_dealer() {
+    let db = TestDb::postgres().await;
+    let (room, dealer, _client) = Room::with_players(&db).await;
+
+    room.hold(&db);
+    room.hold(&db);
+
+    assert_eq!(dealer.wait_for_exit(), Some(3));
+    room.assert_held(&db);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn room_without_a_signed_log_needs_no_log_key() {
+    let db = TestDb::postgres().await;
+    let recover = |step: &[&str]| run(&[&["recover", "--database", &db.dealer_url()], step].concat());
+
+    let held = recover(&["--hold"]);
+    let resumed = recover(&["--resume", "-"]);
+
+    assert_exit(&held, 0, &[]);
+    assert_exit(&resumed, 0, &["the hold has ended", "the list was empty"]);
+    assert_eq!(Contents::read(&db).await.log.checkpoint, None);
+}
+
+#[tokio::test]
+async fn default_key_files_of_sqlite_get_the_new_verifier_key() {
+    let db = TestDb::sqlite();
+    assert_eq!(db.serve().terminate(), Some(0));
+    let published = || fs::read_to_string(format!("{}.tlog-key.pub", db.url())).expect("the verifier keys");
+    let old_key = published();
+
+    assert_exit(&run(&["recover", "--database", &db.url(), "--hold"]), 0, &[]);
+    let resumed = run(&["recover", "--database", &db.url(), "--resume", "-"]);
+
+    assert_eq!(published(), format!("{}\n{old_key}", printed_verifier(&resumed)));
+}
+
+#[tokio::test]
+async fn verifier_key_that_cannot_be_saved_is_only_printed() {
+    let db = TestDb::sqlite();
+    let room = Room::create(&db);
+    _ = fs::remove_file(room.path("tlog.key.pub"));
+    fs::create_dir(room.path("tlog.key.pub")).expect("a folder in the file's place");
+    room.hold(&db);
+
+    let resumed = room.resume(&db, &[payment("Deposit", 3, 5, "in")]);
+
+    assert_exit(&resumed, 0, &["is only printed, not saved"]);
+    assert!(Contents::read(&db).await.checkpoint().verify([&printed_verifier(&resumed)]).is_ok());
+}
