@@ -101,7 +101,7 @@ fn unreadable_or_uncreatable_file_exits_with_code_2() {
 
     assert_contains(
         &run_expecting(&[&serve[..], &[&none]].concat(), 2).err,
-        &["does not exist", "`razz-dealer keys new`"],
+        &["does not exist", "`razz-dealer keys new "],
     );
     assert!(!folder.path().join("made.db").exists(), "a failed start leaves no database");
 
