@@ -7,7 +7,7 @@ use super::{Epoch, StoreError};
 use crate::record::Micros;
 use crate::world::Stopwatch;
 
-/// Identifies one database during one run of its server. While this stays the same, no restore or failover has happened.
+/// Identifies one database during one run of its server. Every restore and every failover changes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Instance {
     pub epoch: Epoch,

@@ -6,7 +6,7 @@ use clap::{Arg, Command};
 /// options are listed first.
 const GROUPS: [(&str, &str, &str); 10] = [
     ("Connection", "connect ca token-file", "certificate certificate-key timeout"),
-    ("Keys", "key-file tlog-key-file", "old-verifier-key"),
+    ("Keys", "key-file tlog-key-file", "old-verifier-key witness-file"),
     ("TLS", "tls-certificate tls-key", "client-ca plain-http"),
     ("Authentication", "token-keys", "token-audience token-issuer token-roles-claim token-client-id trust-callers"),
     ("Browsers and JSON", "console http-json", "grpc-web-origin"),

@@ -263,7 +263,7 @@ impl Heartbeat {
         self.has_failed_commit = true;
         let (mut conn, rights) = self.take_or_connect().await.map_err(UnusableServer::Failed)?;
 
-        let commit = status_queries::commit_nothing(&mut conn, rights, self.commit_key);
+        let commit = status_queries::commit_nothing(&mut conn, &self.servers.settings, rights, self.commit_key);
         let outcome = timeout(self.servers.settings.statement_timeout, commit).await;
         let outcome = outcome.map_err(|_| UnusableServer::Unconfirmed)?;
         let outcome = self.finish_statement(conn, outcome).await.map_err(UnusableServer::Failed)?;

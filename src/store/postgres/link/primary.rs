@@ -11,7 +11,8 @@ pub(crate) struct Identity {
     /// The start time of a primary, in microseconds since 1970, or -1 for any standby. Copies of a database can share
     /// their system identifier and timeline, but not the microsecond at which they started.
     pub start: Epoch,
-    /// A hash of the database's name. A pooler can map the name in the URL to any database.
+    /// A hash of the database's name, and behind a pooler also of its OID. A pooler can map the name in the URL to any
+    /// database.
     pub database: i32,
 }
 
@@ -117,7 +118,8 @@ impl ServerStatus {
             ServerStatus::FormerPrimary => tracing::error!(
                 server,
                 "this server is a former primary, and is not used: make it a standby of the new one. If it is a \
-                 restored backup that is meant to serve, restart the dealers instead"
+                 restored backup that is meant to serve, run `razz-dealer recover --hold` before you restart the \
+                 dealers: see docs/operate/restore.md"
             ),
             ServerStatus::OldCluster => tracing::error!(
                 server,
@@ -130,7 +132,8 @@ impl ServerStatus {
             ServerStatus::OtherDatabase => tracing::error!(
                 server,
                 "this address is not used, because it leads to a different database: make all poolers lead to the \
-                 same one. To change the database, restart the dealers"
+                 same one. If it is a restored backup that is meant to serve, run `razz-dealer recover --hold` before \
+                 you restart the dealers: see docs/operate/restore.md"
             ),
             ServerStatus::Unusable(UnusableServer::Standby) => {
                 tracing::info!(server, "this database server is a standby, or is read-only");

@@ -37,7 +37,7 @@ impl Session {
         if !settings.pooler {
             return begin;
         }
-        format!("{begin}; {}", status_queries::identity_check_sql(self.server.identity))
+        format!("{begin}; {}", status_queries::identity_check_sql(self.server.identity, settings))
     }
 
     pub async fn ping(&mut self, limit: Duration) -> Result<(), Failure> {

@@ -19,7 +19,6 @@ use crate::store::writable::TRIAL_WRITE_BYTES;
 use crate::world::Stopwatch;
 
 const PLAY_RIGHTS: &str = include_str!("sql/play_rights.sql");
-const IDENTITY: &str = include_str!("sql/identity.sql");
 pub(crate) const RIGHTS: &str = include_str!("sql/rights.sql");
 
 /// The size of each row of a trial write. Larger rows would be compressed by Postgres.
@@ -77,20 +76,35 @@ async fn query_row(conn: &mut PgConnection, sql: &str) -> Result<PgRow, sqlx::Er
     sqlx::raw_sql(AssertSqlSafe(sql)).fetch_all(conn).await?.pop().ok_or(sqlx::Error::RowNotFound)
 }
 
+/// Returns the query for an [`Identity`]. A copy that takes the database's name closes all direct connections, but not
+/// those to a pooler. So behind a pooler, the database's OID counts too.
+fn identity_sql(settings: &PostgresSettings) -> String {
+    let oid = " || (pg_get_object_address('database', ARRAY[current_database()::text], '{}')).objid::text";
+    format!(include_str!("sql/identity.sql"), oid = if settings.pooler { oid } else { "" })
+}
+
 fn decode_identity(row: &PgRow) -> Result<Identity, sqlx::Error> {
     Ok(Identity { start: Epoch(row.try_get("start")?), database: row.try_get("database")? })
 }
 
 /// Returns the server's identity, and the process ID of the session.
-pub(super) async fn query_identity(conn: &mut PgConnection) -> Result<(Identity, i32), sqlx::Error> {
-    let row = query_row(conn, &format!("SELECT *, pg_backend_pid() AS pid FROM ({IDENTITY}) identity")).await?;
+pub(super) async fn query_identity(
+    conn: &mut PgConnection,
+    settings: &PostgresSettings,
+) -> Result<(Identity, i32), sqlx::Error> {
+    let sql = format!("SELECT *, pg_backend_pid() AS pid FROM ({}) identity", identity_sql(settings));
+    let row = query_row(conn, &sql).await?;
     Ok((decode_identity(&row)?, row.try_get("pid")?))
 }
 
 /// Returns a statement that fails if it runs on another server or database. Plain SQL can raise an error only
 /// indirectly, so it casts the message to a number.
-pub(super) fn identity_check_sql(Identity { start: Epoch(start), database }: Identity) -> String {
-    format!("SELECT (CASE WHEN ({start}, {database}) <> ({IDENTITY}) THEN '{POOLER_MOVED}' END)::integer")
+pub(super) fn identity_check_sql(
+    Identity { start: Epoch(start), database }: Identity,
+    settings: &PostgresSettings,
+) -> String {
+    let identity = identity_sql(settings);
+    format!("SELECT (CASE WHEN ({start}, {database}) <> ({identity}) THEN '{POOLER_MOVED}' END)::integer")
 }
 
 pub(super) async fn query_rights(conn: &mut PgConnection) -> Result<Rights, sqlx::Error> {
@@ -111,8 +125,9 @@ pub(super) async fn query_status(
     let activity = if rights.reads_activity { include_str!("sql/activity.sql") } else { no_activity };
     let locks =
         if checks_locks && rights.reads_locks { include_str!("sql/locks.sql") } else { "SELECT false AS is_locked" };
+    let identity = identity_sql(settings);
     let sql = format!(
-        "SELECT * FROM ({IDENTITY}) identity, ({}) settings, ({timeline}) wal, ({activity}) activity, ({locks}) locks",
+        "SELECT * FROM ({identity}) identity, ({}) settings, ({timeline}) wal, ({activity}) activity, ({locks}) locks",
         include_str!("sql/settings.sql")
     );
 
@@ -154,6 +169,7 @@ pub(super) enum EmptyCommit {
 /// lock on `key` meanwhile, so one heartbeat never leaves more than one such session behind.
 pub(super) async fn commit_nothing(
     conn: &mut PgConnection,
+    settings: &PostgresSettings,
     rights: Rights,
     key: i64,
 ) -> Result<EmptyCommit, sqlx::Error> {
@@ -164,11 +180,12 @@ pub(super) async fn commit_nothing(
     } else {
         "(SELECT true FROM public.tlog_head FOR KEY SHARE)"
     };
+    let identity = identity_sql(settings);
     // The statement applies its own settings, because a pooler preserves none.
     let sql = format!(
         "SELECT *, set_config('synchronous_commit', 'on', true), set_config('client_min_messages', 'warning', true), \
          CASE WHEN pg_try_advisory_xact_lock({key}) THEN {write} ELSE false END AS is_written \
-         FROM ({IDENTITY}) identity"
+         FROM ({identity}) identity"
     );
 
     Ok(match capture_warning(query_row(conn, &sql)).await? {

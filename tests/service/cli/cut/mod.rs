@@ -84,6 +84,7 @@ async fn cutter_survives_blocked_stdout_and_database_restore() {
     for key in ["key", "tlog-key"] {
         fs::copy(room.path(&format!("db.{key}")), room.path(&format!("old.{key}"))).expect(key);
     }
+    room.assert_exit("recover --database sqlite:old --moved", 0, &[]);
 
     // The cutter's output is a full socket that nobody reads.
     let (mut full, _reader) = UnixStream::pair().expect("sockets");

@@ -173,6 +173,7 @@ async fn webhook_ids_are_not_reused_after_a_restore() {
     let mut posts = Vec::new();
     for _ in 0..2 {
         std::fs::copy(&backup, &file).expect("restored");
+        std::fs::remove_file(db.url() + ".tlog-key.witness").expect("a witness, which would hold the dealer");
         // `--webhook-from-now` applies only to a new webhook, so this entry is not skipped.
         add_entries(&db.serve(), 1).await;
         let serve = receiver.start_dealer(&db, "/", &["--webhook-from-now"]);

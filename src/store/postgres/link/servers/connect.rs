@@ -124,7 +124,7 @@ impl Servers {
     ) -> Result<Opened, ConnectError> {
         let generation = self.generation.load(Ordering::Relaxed);
         let mut conn = self.endpoint(server.index).connect(workload).await?;
-        let (identity, pid) = status_queries::query_identity(&mut conn).await?;
+        let (identity, pid) = status_queries::query_identity(&mut conn, &self.settings).await?;
         if identity != server.identity {
             return Ok(Opened::Elsewhere);
         }
