@@ -32,7 +32,7 @@ async fn fetch_hand_ids(
     Ok(rows.into_iter().map(|(hand,)| HandId(hand.into_bytes())).collect())
 }
 
-/// Appends the record of each action to its hand. `database` is the hash of the expected database's name.
+/// Appends the record of each action to its hand. `database` is the hash that identifies the expected database.
 pub(super) async fn write_actions(
     conn: &mut PgConnection,
     database: i32,

@@ -5,7 +5,9 @@ SELECT hand, seq, hash, bytes
 FROM unnest($1::bigint[], $2::uuid[], $3::integer[], $4::bytea[], $5::bytea[]) AS asked (epoch, hand, seq, hash, bytes)
 -- Check the epoch, because a restarted server may have lost state that the caller has seen.
 WHERE epoch = (SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint)
-    -- A pooler may have been pointed at a copy of the database.
-    AND $6::integer = hashtext(current_database())
+    -- A pooler may lead to a copy of the database. Only behind one does the hash cover the OID.
+    AND ($6::integer = hashtext(current_database()) OR $6::integer = hashtext(
+        current_database() || (pg_get_object_address('database', ARRAY[current_database()::text], '{}')).objid::text
+    ))
 ON CONFLICT DO NOTHING
 RETURNING hand
