@@ -68,7 +68,6 @@ fn count_exported_hands(database: &str) -> usize {
 async fn start_empty_target(fleet: &Fleet) -> Cluster {
     let new = Cluster::start_newer();
     run(new.url(), "CREATE ROLE owner LOGIN CREATEROLE; CREATE ROLE dealer LOGIN").await;
-    run(new.url(), "CREATE ROLE razz_dealer; CREATE ROLE razz_cashier").await;
     run(new.url(), &format!("CREATE DATABASE {} OWNER owner", fleet.database.name())).await;
     new
 }
@@ -138,7 +137,7 @@ async fn moving_database_by_logical_replication_loses_no_hands() {
     old.restart();
     let fleet = Fleet::with_database(old.create_database().await);
     let new = start_empty_target(&fleet).await;
-    run(new.url(), "GRANT razz_dealer, razz_cashier TO dealer").await;
+    run(new.url(), "CREATE ROLE razz_dealer ROLE dealer; CREATE ROLE razz_cashier ROLE dealer").await;
     let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--tlog-key-file", &fleet.start_log().0]);
     let mut client = serve.client().await;
     client.wallets.deposit(deposit(3, 1)).await.expect("a row for the first copy");
