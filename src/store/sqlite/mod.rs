@@ -75,6 +75,8 @@ pub struct SqliteStore {
     /// The connection for slow reads, such as reports and audits.
     slow_reads: Mutex<Connection>,
     is_writer: bool,
+    /// Whether this is a reader of a backup that no writer has stamped as a copy yet.
+    reads_backup: bool,
     queue: mpsc::Sender<PendingCommit>,
     /// Whether a commit has failed because of an outage or `check_writable` has failed to write, and no trial write has
     /// succeeded since.
@@ -112,8 +114,11 @@ impl SqliteStore {
     #[doc(hidden)]
     pub async fn open_reader(path: &Path) -> Result<SqliteStore, StoreError> {
         file::validate_database_file(path)?;
+        let reads_backup = read_only::is_backup(&file::absolute_path(path)?);
         let (connection, copy) = Box::pin(Connection::open_migrated_reader(path)).await?;
-        Ok(SqliteStore::from_connection(connection).await?.with_temp_folder(copy.map(|copy| copy.0)))
+        let mut store = SqliteStore::from_connection(connection).await?;
+        store.reads_backup = reads_backup;
+        Ok(store.with_temp_folder(copy.map(|copy| copy.0)))
     }
 
     /// Takes the folder that contains this store's files, and deletes it as early as the system allows. On Unix that is
@@ -149,6 +154,7 @@ impl SqliteStore {
             lists,
             slow_reads,
             is_writer,
+            reads_backup: false,
             queue,
             has_failed: AtomicBool::default(),
             temp_folder: Mutex::default(),

@@ -111,9 +111,20 @@ pub(super) async fn check_no_hidden_writer(path: &Path) -> Result<(), StoreError
 }
 
 fn is_locked(path: &Path) -> io::Result<bool> {
+    os::has_sqlite_writer(path, uses_wal(path)?)
+}
+
+/// Whether the file has no write-ahead log, like the copy that `backup` writes. A reader cannot ask SQLite, which
+/// reports none for any file that it reads without locks.
+pub(super) fn is_backup(path: &Path) -> bool {
+    // Closing a file that this process has open in SQLite would release its locks.
+    !file::may_be_open(path) && uses_wal(path).is_ok_and(|uses_wal| !uses_wal)
+}
+
+fn uses_wal(path: &Path) -> io::Result<bool> {
     let mut header = [0; WRITE_VERSION_OFFSET + 1];
     File::open(path)?.read_exact(&mut header)?;
-    os::has_sqlite_writer(path, header[WRITE_VERSION_OFFSET] == 2)
+    Ok(header[WRITE_VERSION_OFFSET] == 2)
 }
 
 /// A temporary copy of a database, which can safely be recovered and migrated. It is deleted on drop.

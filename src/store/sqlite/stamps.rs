@@ -40,8 +40,7 @@ impl StampStore for SqliteStore {
 
     async fn read_stamps(&self) -> Result<Stamps, StoreError> {
         let mut connection = self.connection.lock().await;
-        // A reader neither stamps a backup, nor migrates a file.
-        let is_backup = connection.fetch_rows(query_as::<_, (bool,)>(IS_BACKUP)).await? == [(true,)];
+        // A reader does not migrate a file.
         let tables: Vec<(i64,)> =
             connection.fetch_rows(query_as("SELECT 1 FROM sqlite_schema WHERE name = 'stamps'")).await?;
         let sql = "SELECT is_copy, lost, released_at FROM stamps ORDER BY released_at";
@@ -50,7 +49,7 @@ impl StampStore for SqliteStore {
 
         Ok(Stamps {
             is_empty: rows.is_empty(),
-            is_copy: is_backup || rows.iter().any(|(is_copy, ..)| *is_copy),
+            is_copy: self.reads_backup || rows.iter().any(|(is_copy, ..)| *is_copy),
             releases: rows.iter().filter_map(|(.., released_at)| released_at.map(Micros)).collect(),
             lost: rows.into_iter().find_map(|(_, lost, _)| lost),
             ..Stamps::default()

@@ -60,6 +60,23 @@ impl StoppedDealer {
 
 const OPEN_DECK_ARGS: &[&str] = &["--open", "--reason", "complaint 17"];
 
+/// The database may have lost entries that were signed, so a signature would give the log a second history.
+#[tokio::test(flavor = "multi_thread")]
+async fn evidence_command_does_not_sign_a_held_database() {
+    let stopped = StoppedDealer::new().await;
+    let [url, backup] = [stopped.db.url(), stopped.path("backup.db").display().to_string()];
+    assert_eq!(run(&["backup", "--database", &url, "--out", &backup]).code, Some(0));
+    assert_eq!(run(&["recover", "--hold", "--database", &url]).code, Some(0));
+    let [hand, key] = [stopped.hand.id.to_string(), format!("{url}.tlog-key")];
+
+    for (database, cause) in [(&url, "has gone back"), (&backup, "is a copy")] {
+        let refused = run(&["evidence", &hand, "--out", "-", "--database", database, "--tlog-key-file", &key]);
+
+        assert_eq!((refused.code, refused.out.as_str()), (Some(3), ""), "{}", refused.err);
+        assert!(refused.err.contains(cause), "{}", refused.err);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
     let stopped = StoppedDealer::new().await;
