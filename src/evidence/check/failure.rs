@@ -11,8 +11,8 @@ pub(crate) enum Failure {
     FalseSignature,
     #[error(
         "none of your keys has signed the file's checkpoint, so nothing is proved. If the house has changed its keys \
-         or restored a backup, you need its older key too. If the house has never published the key {named}, the file \
-         is forged"
+         or restored a backup, you need its older or newer key too. If the house has never published the key {named}, \
+         the file is forged"
     )]
     OtherKey { named: String },
     #[error("the proof that these records are in the log is invalid: the file or the stored records were changed")]

@@ -161,12 +161,12 @@ async fn only_a_known_unused_key_can_be_retired(db: &TestDb) {
 
     check_keys(&["retire", "--database", &url, &id], 1, "1 decks use it. The newest deck is among them");
 
-    // The key is still the current one, so `rewrap` would not help, and the error suggests `keys new`.
+    // The key is still the current one, so `rewrap` would not help, and the error suggests a rotation.
     let folder = tempfile::tempdir().expect("a folder");
     check_keys(
         &["retire", "--database", &url, "--key-file", &write_key_file(&folder, "own", &[1]), &id],
         1,
-        "keys new",
+        "keys rotate deck",
     );
 
     // An argument that is not a key ID might be a secret key, so the error must not echo it. An ID that has never

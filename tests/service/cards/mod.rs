@@ -6,5 +6,6 @@ mod entropy;
 mod keys;
 mod leaks;
 mod missing_key;
+mod rotation;
 mod sealed;
 mod table_manager;

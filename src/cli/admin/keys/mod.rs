@@ -78,7 +78,7 @@ pub enum Rotate {
 /// The options that select a database and its deck keys.
 #[derive(Clone, Debug, clap::Args)]
 pub struct DeckKeysArgs {
-    /// The database URL. For `rewrap` and `retire`, a Postgres URL must use the role that owns the schema.
+    /// The database URL. To re-encrypt decks or retire a key, a Postgres URL must use the role that owns the schema.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
     pub database: String,
     /// The Postgres connection options.

@@ -30,7 +30,8 @@ After each step, copy the key file to every dealer and restart them.
 
 Replaced keys are kept in FILE.old, because older backups need them. It is safe to interrupt and rerun this command.
 
-Exit codes: 0 a step was taken, 1 the previous step has not taken effect, 2 wrong usage, 3 the database is unavailable.")]
+Exit codes: 0 a step was taken, 1 the previous step has not taken effect, 2 wrong usage, 3 the database is
+unavailable.")]
 pub struct RotateDeckArgs {
     #[command(flatten)]
     place: DeckKeysArgs,

@@ -27,7 +27,8 @@ to every dealer and restart them. This command only reads the database, so deale
 The verifier keys are added to FILE.pub. Replaced keys are kept in FILE.old, because the restore of an older backup
 needs them. It is safe to interrupt and rerun this command.
 
-Exit codes: 0 a step was taken, 1 the previous step has not taken effect, 2 wrong usage, 3 the database is unavailable.")]
+Exit codes: 0 a step was taken, 1 the previous step has not taken effect, 2 wrong usage, 3 the database is
+unavailable.")]
 pub struct RotateLogArgs {
     /// The database URL, in the same format as for `serve`. The dealers' Postgres role is sufficient.
     #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]

@@ -7,7 +7,7 @@ use anyhow::{Context, bail, ensure};
 use crate::cli::args::VerifierKeys;
 use crate::cli::audit::checkpoint_files::{self as files, SavedCheckpoint};
 use crate::cli::output::warn;
-use crate::evidence::{Head, Verifier};
+use crate::evidence::{Head, SignatureError, Verifier};
 use crate::pb;
 use crate::text::escape_for_terminal;
 
@@ -129,7 +129,15 @@ impl Checkpoints {
         let context = || format!("checkpoint {}", escape_for_terminal(&path.to_string_lossy()));
         for saved in read {
             let saved = saved.with_context(context)?;
-            saved.checkpoint.verify(keys).with_context(context)?;
+            match saved.checkpoint.verify(keys) {
+                Err(error @ SignatureError::UnknownKey) => bail!(
+                    "{}: {error}. It is of the log {}. After a restore or a rotation, older checkpoints need the older \
+                     verifier key too",
+                    context(),
+                    escape_for_terminal(saved.checkpoint.origin())
+                ),
+                verified => verified.with_context(context)?,
+            };
             self.verified.push(saved);
         }
         Ok(())

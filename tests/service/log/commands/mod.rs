@@ -1,7 +1,10 @@
 //! Tests the `tlog` commands, and how `serve` maintains the signed log.
 
+mod derived_keys;
 mod keys;
 mod old_keys;
+mod restored_room;
+mod rotation;
 mod saved_files;
 mod serve;
 mod verdicts;

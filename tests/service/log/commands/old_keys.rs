@@ -25,7 +25,7 @@ fn serve_with_keys(files: &TestDir, key_files: &[&str]) -> ServeProcess {
 }
 
 /// Returns the verifier keys in the console's link to the players' page.
-fn keys_in_console_link(serve: &ServeProcess) -> Vec<String> {
+pub fn keys_in_console_link(serve: &ServeProcess) -> Vec<String> {
     let between = |text: &str, start: &str, end: char| {
         text.split_once(start).and_then(|(_, rest)| rest.split_once(end)).expect(start).0.to_owned()
     };
@@ -37,7 +37,7 @@ fn keys_in_console_link(serve: &ServeProcess) -> Vec<String> {
     write!(stream, "GET / HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").expect("sent");
     stream.read_to_string(&mut page).expect("a page");
 
-    let keys = between(&page, "/verify#key=", '"').replace("%2B", "+").replace("%2F", "/");
+    let keys = between(&page, "/verify#key=", '"').replace("%2B", "+").replace("%2F", "/").replace("%3A", ":");
     keys.split("&amp;key=").map(str::to_owned).collect()
 }
 

@@ -108,6 +108,8 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
         let args = ["serve", "--log-json", "--listen", &address, "--tlog-key-file", &key, "--database"];
         ServeProcess::spawn(command(&[&args[..], &[&files.path_arg(database)]].concat()))
     };
+    // With its witness, the dealer would not serve the older database.
+    files.remove("x.db.tlog-key.witness");
     let older = serve_at("older.db");
     eventually("the older checkpoint", async || files.read("err").contains("A failover can cause this")).await;
     stop_dealer(older);
