@@ -153,7 +153,9 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     stop_dealer(serve);
 
     // The restored log has one leaf. It is first too short, and then grows differently.
+    // The dealer has lost its witness too, so it serves.
     files.copy("backup.db", "x.db");
+    files.remove("x.db.tlog-key.witness");
     let serve = files.serve();
     let assert_alarm = async |serve: &ServeProcess, kind: &str, message: &str| {
         assert_contains(&watch_once(&files, serve, &["--grace", "1"], 1).err, &[&format!("ALARM: {message}")]);
@@ -176,7 +178,7 @@ async fn log_watcher_raises_an_alarm_after_a_restore() {
     assert_contains(&run_expecting(&audit, 1).out, &["size 3 in a fork alarm", "2 checkpoints from fork alarms"]);
     stop_dealer(serve);
 
-    // Follow the manual's steps for starting a new log after a restore.
+    // Follow the manual's steps for starting a new log.
     files.remove("x.db.tlog-key");
     let key = files.new_key("x.db.tlog-key", "poker.example/razz/2");
     assert_contains(
