@@ -108,7 +108,7 @@ async fn each_restore_of_one_backup_gets_its_own_log(backup: &TestDb) {
     let published = fs::read_to_string(room.path("tlog.key.pub")).expect("the verifier keys");
     assert_eq!(
         published.lines().skip(1).collect::<Vec<_>>(),
-        Vec::from_iter(verifiers.iter().map(Verifier::to_string))
+        verifiers.iter().map(Verifier::to_string).collect::<Vec<_>>()
     );
 }
 
