@@ -102,7 +102,9 @@ class Dealer:
         """Follows docs/operate/restore.md, which repeats no payment of a seamless wallet."""
         self.kill()
         self.database = database
-        for step in ("--hold", f"--resume={os.devnull}"):
+        nothing_lost = self.folder / "lost.jsonl"
+        nothing_lost.write_text("\n")
+        for step in ("--hold", f"--resume={nothing_lost}"):
             self.run(PROGRAM, "recover", *self.database_options(), step)
         self.restart()
         self.client.resume_play()

@@ -103,7 +103,7 @@ class RestoredRoom(Room):
         with closing(sqlite3.connect(self.folder / self.database)) as db:
             table_ids = [None, *(str(UUID(bytes=table_id)) for (table_id,) in db.execute("SELECT id FROM tables"))]
         kept = [line for line in lost if re.match(pattern, line) and json.loads(line).get("tableId") in table_ids]
-        (self.folder / "lost").write_text("\n".join(kept))
+        (self.folder / "lost").write_text("\n".join(kept) + "\n")
 
     def released_plan(self):
         """Returns the plan without the fields that released directors lack."""

@@ -109,7 +109,7 @@ def check_witness(node: Node) -> None:
     with Pod(node, "new", pods["razz"]).held("copy"):
         pass
     with pod.held("lost") as dealer:
-        assert pod.execute("recover", "--resume", "-").returncode == 0
+        assert pod.execute("recover", "--resume", "-", stdin="\n").returncode == 0
         wait_until(lambda: pod.passes("readinessProbe"), dealer)
     print("ok: a pod's witness outlives its container")
 

@@ -261,7 +261,7 @@ def restore(room: Installation, state: State, how: str) -> None:
     if Verdict.BEHIND in verdicts:
         room.operate("recover", "--hold")
     lost = room.operate("recover", "--old", old.url, "--no-departures")
-    room.operate("recover", "--resume", "-", input=lost)
+    room.operate("recover", "--resume", "-", input=lost + "\n")
     if how == "sleeping":
         wake(room, room.dealers[-1])
     wait_until_all_serve(room)

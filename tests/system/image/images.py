@@ -20,8 +20,8 @@ class CommandError(Exception):
     """A command failed. The message includes its output."""
 
 
-def run(*command: str | Path) -> str:
-    result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, stdin=subprocess.DEVNULL)
+def run(*command: str | Path, stdin: str = "") -> str:
+    result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, input=stdin)
     if result.returncode:
         raise CommandError(f"{' '.join(map(str, command))}\n{result.stdout}{result.stderr}")
     return result.stdout.strip()

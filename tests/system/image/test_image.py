@@ -152,7 +152,7 @@ class Image(unittest.TestCase):
 
         # A restore must work although the dealer cannot write to /keys, and must tell the new verifier key.
         run(*containers["dealer-1"].entrypoint("recover", "--hold", **settings))
-        output = run(*containers["dealer-1"].entrypoint("recover", "--resume", "-", **settings))
+        output = run(*containers["dealer-1"].entrypoint("recover", "--resume", "-", **settings), stdin="\n")
         self.assertRegex(output, re.escape(environment("log-key")["LOG_NAME"]) + r"/\S+\+[0-9a-f]{8}\+")
 
 

@@ -131,7 +131,7 @@ def seamless_and_unknown_currencies_are_rejected(room: Room) -> None:
         room.terminal.run(LIST.replace("''", currency), exit_code=2)
 
         assert cause in room.terminal.read("err"), room.terminal.read("err")
-        assert not (room.terminal.folder / "lost.jsonl").exists(), "step 4 would take it for an empty list"
+        assert not (room.terminal.folder / "lost.jsonl").exists(), "a failed listing must not replace a list"
 
 
 def each_departure_is_listed_once_before_the_payments(room: Room) -> None:

@@ -153,11 +153,11 @@ class Terminal(ExitStack):
     def list_lost(self, departures: str = "--departures ''") -> list[Object]:
         """Follows step 3."""
         self.run(LIST.replace("--departures ''", departures))
-        return [json.loads(line) for line in self.read("lost.jsonl").splitlines()]
+        return [json.loads(line) for line in self.read("lost.jsonl").splitlines() if line]
 
     def repeat(self, lines: list[Object], exit_code: int = 0) -> str:
         """Follows step 4 with these lines, and returns both outputs."""
-        (self.folder / "lost.jsonl").write_text("\n".join(map(json.dumps, lines)))
+        (self.folder / "lost.jsonl").write_text("\n".join(map(json.dumps, lines)) + "\n")
         return f"{self.run(REPEAT, exit_code)}\n{self.read('err')}"
 
     def start_dealer(self, token: str) -> Client:

@@ -3,7 +3,7 @@
 use std::io::{self, Read};
 use std::path::Path;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use serde_json::value::RawValue;
 
 use super::level::SetLevel;
@@ -67,6 +67,12 @@ pub(super) fn read_list(path: &Path) -> anyhow::Result<Vec<Line>> {
     let source = if is_stdin { "standard input".to_owned() } else { path.display().to_string() };
     let bytes = if is_stdin { read_stdin() } else { input::read_file_with_limit(path, MAX_KIB) };
     let text = bytes.and_then(input::decode_text).with_context(|| format!("cannot read the list from {source}"))?;
+    // An empty list would end the hold although payments may be missing.
+    ensure!(
+        !text.is_empty(),
+        "nothing was changed: {source} is empty, as after a failed `recover --old`, or in a container that gets no \
+         input. If nothing was lost, the list must be one blank line"
+    );
 
     let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
     lines

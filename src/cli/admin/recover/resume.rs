@@ -79,10 +79,6 @@ impl Restore {
 
         say!("the hold has ended, and play is stopped");
         say!("Start the dealers, unless they are waiting. When your platform is ready, run `razz-dealer resume-play`.");
-        // A failed listing leaves an empty file, and `kubectl exec` without `-i` passes on no input.
-        if lines.is_empty() {
-            warn("warning: the list was empty. If you did not expect that, run `razz-dealer recover --hold` now");
-        }
         Ok(CLEAN)
     }
 }

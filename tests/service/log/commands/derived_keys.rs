@@ -123,7 +123,7 @@ async fn held_database_is_never_signed_under_its_stored_name(db: &TestDb) {
         assert!(name.starts_with(LOG_NAME) && !names.contains(&name), "{start}: {name}");
         names.push(name);
     }
-    room.run("recover --resume -", 0);
+    room.run("recover --resume nothing.jsonl", 0);
 }
 
 async fn start_if_unused_signs_only_an_unused_database(db: &TestDb) {

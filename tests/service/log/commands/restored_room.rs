@@ -30,6 +30,7 @@ impl Room<'_> {
         let config =
             format!("database = {:?}\nkey-file = {deck_key:?}\ntlog-key-file = {log_key:?}\n", db.dealer_url());
         fs::write(files.path("razz.toml"), config).expect("written");
+        fs::write(files.path("nothing.jsonl"), "\n").expect("written");
 
         let room = Room { db, files, root };
         room.run("tlog start", 0);
@@ -57,7 +58,7 @@ impl Room<'_> {
     /// Holds and releases the room as after a restore, and returns the new verifier key.
     pub fn release(&self) -> String {
         self.run("recover --hold", 0);
-        self.run("recover --resume -", 0);
+        self.run("recover --resume nothing.jsonl", 0);
         self.run("tlog verifier-key", 0).out.trim_end().to_owned()
     }
 

@@ -53,8 +53,13 @@ pub(super) async fn run(args: &ListArgs, restored: &DatabaseUrl, postgres: &Post
 
     let mut notes = Vec::new();
     let lines = Box::pin(read_list(&old, restored, postgres, &currencies, &mut notes)).await;
-    for line in &lines.context("nothing was listed")? {
+    let lines = lines.context("nothing was listed")?;
+    for line in &lines {
         say!("{}", escape_json(&serde_json::to_string(line)?));
+    }
+    if lines.is_empty() {
+        // `--resume` refuses an empty file, which is what a failure leaves.
+        say!("");
     }
     for note in &notes {
         warn(note);

@@ -57,7 +57,7 @@ async fn restore_repeats_what_was_lost_and_leaves_play_stopped(old: &TestDb) {
 
     assert_exit(&resumed, 0, &["1 voided", "the hold has ended, and play is stopped"]);
     let listed_again = list_lost();
-    assert_eq!((listed_again.code, &*listed_again.out), (Some(0), ""), "{}", listed_again.err);
+    assert_eq!((listed_again.code, &*listed_again.out), (Some(0), "\n"), "{}", listed_again.err);
     assert_exit(&room.resume(&db, &[]), 2, &["not held, so nothing was changed. A restore ended its last hold at 20"]);
 
     // The platform retries its requests, and then play resumes.
@@ -146,17 +146,26 @@ async fn hold_stops_a_running_dealer() {
     room.assert_held(&db);
 }
 
+fn write_blank_list(folder: &tempfile::TempDir) -> String {
+    let list = folder.path().join("lost.jsonl");
+    fs::write(&list, "\n").expect("a list");
+    list.display().to_string()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn room_without_a_signed_log_needs_no_log_key() {
+async fn room_without_a_signed_log_needs_a_list_but_no_log_key() {
     let db = TestDb::postgres().await;
+    let folder = tempfile::tempdir().expect("a folder");
     let recover = |step: &[&str]| run(&[&["recover", "--database", &db.dealer_url()], step].concat());
 
     let held = recover(&["--hold"]);
-    let resumed = recover(&["--resume", "-"]);
+    let without_input = recover(&["--resume", "-"]);
+    let resumed = recover(&["--resume", &write_blank_list(&folder)]);
 
     assert_exit(&held, 0, &[]);
-    assert_exit(&resumed, 0, &["the hold has ended", "the list was empty"]);
+    assert_exit(&without_input, 2, &["standard input is empty", "must be one blank line"]);
+    assert_exit(&resumed, 0, &["the hold has ended"]);
     assert_eq!(Contents::read(&db).await.log.checkpoint, None);
 }
 
@@ -168,7 +177,8 @@ async fn default_key_files_of_sqlite_get_the_new_verifier_key() {
     let old_key = published();
 
     assert_exit(&run(&["recover", "--database", &db.url(), "--hold"]), 0, &[]);
-    let resumed = run(&["recover", "--database", &db.url(), "--resume", "-"]);
+    let folder = tempfile::tempdir().expect("a folder");
+    let resumed = run(&["recover", "--database", &db.url(), "--resume", &write_blank_list(&folder)]);
 
     assert_eq!(published(), format!("{}\n{old_key}", printed_verifier(&resumed)));
 }

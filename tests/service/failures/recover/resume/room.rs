@@ -98,7 +98,7 @@ impl Room {
     /// Writes the list, and builds the command that repeats it.
     pub fn resume_command(&self, db: &TestDb, lines: &[Value]) -> Command {
         let list = self.path("lost.jsonl");
-        fs::write(&list, lines.iter().map(|line| line.to_string() + "\n").collect::<String>()).expect("a list");
+        fs::write(&list, lines.iter().map(Value::to_string).collect::<Vec<_>>().join("\n") + "\n").expect("a list");
         self.command(db, &["recover", "--resume", &list])
     }
 
