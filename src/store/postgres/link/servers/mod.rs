@@ -8,7 +8,6 @@
 mod beats;
 mod connect;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -177,8 +176,9 @@ impl Servers {
 
     /// Returns the hosts and ports of all servers, and the name of the database. Their order in the URL has no effect.
     pub fn address(&self) -> String {
-        let hosts = BTreeSet::from_iter(self.endpoints.iter().map(Endpoint::name));
-        format!("{}/{}", Vec::from_iter(hosts).join(","), self.endpoints[0].database())
+        let mut hosts: Vec<String> = self.endpoints.iter().map(Endpoint::name).collect();
+        hosts.sort();
+        format!("{}/{}", hosts.join(","), self.endpoints[0].database())
     }
 
     pub fn endpoint(&self, index: usize) -> &Endpoint {
