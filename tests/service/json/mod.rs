@@ -141,6 +141,7 @@ impl HttpResponse {
             Code::NotFound => ("not_found", 404),
             Code::Aborted => ("aborted", 409),
             Code::Unimplemented => ("unimplemented", 501),
+            Code::Unavailable => ("unavailable", 503),
             _ => panic!("{error:?}"),
         };
 

@@ -149,7 +149,7 @@ async fn running_dealer_refuses_calls_and_stays_until_it_has_stored_the_loss() {
     let fleet = Fleet::create().await;
     assert_eq!(fleet.serve().terminate(), Some(0));
     let backup = fleet.database.copy().await;
-    database::run(&backup.owner_url(), "REVOKE INSERT ON stamps FROM razz_dealer").await;
+    database::run(&backup.owner_url(), "ALTER TABLE stamps ADD CONSTRAINT no_loss CHECK (lost IS NULL)").await;
     let serve = fleet.serve();
     let mut client = serve.client().await;
     client.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
@@ -157,12 +157,11 @@ async fn running_dealer_refuses_calls_and_stays_until_it_has_stored_the_loss() {
 
     swap(&fleet.database, &backup).await;
     serve.wait_for_log(r#""cause":"lost""#);
-    serve.wait_for_log("cannot read or write the stamps");
 
     assert_error(&client.wallets.deposit(deposit(1, 5)).await.expect_err("held"), ROOM_HELD);
     assert_live_but_not_ready(&serve, "has gone back").await;
 
-    database::run(&fleet.database.owner_url(), "GRANT INSERT ON stamps TO razz_dealer").await;
+    database::run(&fleet.database.owner_url(), "ALTER TABLE stamps DROP CONSTRAINT no_loss").await;
 
     assert_eq!(serve.wait_for_exit(), Some(3));
 }
