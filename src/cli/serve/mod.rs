@@ -80,7 +80,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         let world = World::system();
         database::require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
         let keys = start::prepare_deck_keys(&url, keys, &*store, &world).await?;
-        start::wait_while_held(&url, &guard, &announcer).await.with_context(|| format!("database {url}"))?;
+        start::wait_while_held(&url, &*store, &guard, &announcer).await.with_context(|| format!("database {url}"))?;
 
         // The end of a hold changes the log keys, and preparing them may sign.
         let log_keys = log::prepare_keys(&url, log_keys, old_verifier_keys, &store, &world).await?;

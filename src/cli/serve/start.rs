@@ -58,7 +58,12 @@ pub(super) async fn prepare_deck_keys(
 /// # Errors
 /// If an SQLite database is held, because `recover` can open the file only after the dealer has exited. Also if the
 /// check cannot succeed, as when a privilege is missing.
-pub(super) async fn wait_while_held(url: &DatabaseUrl, guard: &Guard, announcer: &Announcer) -> anyhow::Result<()> {
+pub(super) async fn wait_while_held(
+    url: &DatabaseUrl,
+    store: &dyn Store,
+    guard: &Guard,
+    announcer: &Announcer,
+) -> anyhow::Result<()> {
     const CANNOT_CHECK: &str = "cannot check whether the room is held";
     let mut announced = None;
     let mut has_failed = false;
@@ -82,6 +87,8 @@ pub(super) async fn wait_while_held(url: &DatabaseUrl, guard: &Guard, announcer:
     if announced.is_some() {
         announcer.server.end_hold();
         tracing::info!("the hold has ended");
+        // A backup that was loaded in the meantime may lack a key.
+        require_unique_keys(store).await?;
     }
     Ok(())
 }

@@ -104,6 +104,21 @@ async fn held_dealer_outlasts_a_missing_privilege_and_stops_on_sigterm() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
+async fn unique_key_that_is_lost_during_the_hold_stops_the_start() {
+    let fleet = Fleet::create().await;
+    hold(&fleet).await;
+    let serve = fleet.serve();
+
+    let load = "ALTER TABLE table_records DROP CONSTRAINT table_requests; DELETE FROM stamps";
+    database::run(&fleet.database.owner_url(), load).await;
+
+    serve.wait_for_log("table_requests");
+    assert_eq!(count_lines(&serve, "serving"), 0);
+    assert_eq!(serve.wait_for_exit(), Some(2));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn missing_privilege_for_the_check_stops_the_start() {
     let fleet = Fleet::create().await;
     database::run(&fleet.database.owner_url(), "REVOKE SELECT ON stamps FROM razz_dealer").await;
