@@ -148,5 +148,5 @@ async fn log_slow_start(server: &Server, address: SocketAddr) {
     if server.is_starting() {
         tracing::info!(%address, "starting");
     }
-    std::future::pending().await
+    std::future::pending::<()>().await;
 }

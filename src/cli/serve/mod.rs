@@ -102,6 +102,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
 }
 
 /// Why `serve` ends.
+#[derive(Clone, Copy)]
 enum Exit {
     /// The listeners have closed, or a job has ended.
     Stopped,

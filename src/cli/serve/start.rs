@@ -65,30 +65,30 @@ pub(super) async fn wait_while_held(
     announcer: &Announcer,
 ) -> anyhow::Result<()> {
     const CANNOT_CHECK: &str = "cannot check whether the room is held";
-    let mut announced = None;
+    let mut current_hold = None;
     let mut has_failed = false;
 
     loop {
         let checked = guard.check().await;
-        let had_failed = std::mem::replace(&mut has_failed, checked.is_err());
+        let is_repeated = std::mem::replace(&mut has_failed, checked.is_err());
         match checked {
             Ok(None) => break,
             Ok(Some(hold)) if matches!(url, DatabaseUrl::Sqlite(_)) => bail!("{hold}"),
-            Ok(Some(hold)) if announced.as_ref() == Some(&hold) => {}
-            Ok(Some(hold)) => announcer.announce_hold(announced.insert(hold)).await,
+            Ok(Some(hold)) if current_hold.as_ref() == Some(&hold) => {}
+            Ok(Some(hold)) => announcer.announce_hold(current_hold.insert(hold)).await,
             // A held dealer outlasts any error, because an operator may be loading a backup or restoring the grants.
-            Err(error) if is_permanent(&error) && announced.is_none() => return Err(error).context(CANNOT_CHECK),
-            Err(_) if had_failed => {}
+            Err(error) if is_permanent(&error) && current_hold.is_none() => return Err(error).context(CANNOT_CHECK),
+            Err(_) if is_repeated => {}
             Err(error) => tracing::warn!(%error, "{CANNOT_CHECK}"),
         }
         sleep(HOLD_CHECK_INTERVAL).await;
     }
 
-    if announced.is_some() {
+    if current_hold.is_some() {
         announcer.server.end_hold();
         tracing::info!("the hold has ended");
         // A backup that was loaded in the meantime may lack a key.
-        require_unique_keys(store).await?;
+        database::require_unique_keys(store).await?;
     }
     Ok(())
 }
