@@ -184,6 +184,18 @@ CREATE TRIGGER kept BEFORE TRUNCATE ON staff_records FOR EACH STATEMENT EXECUTE 
 GRANT SELECT ON TABLE staff_records TO razz_dealer;
 GRANT INSERT (number, kind, subject, reason, caller, request_id, request_hash, case_id, case_kind) ON TABLE staff_records TO razz_dealer;
 
+CREATE TABLE stamps (
+    xid bigint NOT NULL,
+    database_oid bigint NOT NULL,
+    server_start bigint NOT NULL,
+    address text,
+    lost text,
+    released_at bigint
+);
+
+ALTER TABLE ONLY stamps REPLICA IDENTITY FULL;
+GRANT SELECT,INSERT,DELETE ON TABLE stamps TO razz_dealer;
+
 CREATE TABLE table_records (
     table_id uuid NOT NULL,
     stored_at timestamp with time zone DEFAULT now() NOT NULL,
@@ -600,7 +612,7 @@ GRANT ALL ON FUNCTION razz_next(counter regclass) TO razz_dealer;
 
 CREATE FUNCTION razz_oldest_dealer() RETURNS bigint
     LANGUAGE sql IMMUTABLE
-    RETURN 23;
+    RETURN 24;
 COMMENT ON FUNCTION razz_oldest_dealer() IS 'The oldest schema whose dealers may use this database. `razz-dealer migrate --finish` raises it.';
 
 CREATE FUNCTION razz_queue_leaf() RETURNS trigger

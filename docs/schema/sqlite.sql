@@ -178,6 +178,15 @@ BEGIN SELECT RAISE(ABORT, 'nothing is ever deleted'); END;
 CREATE TRIGGER staff_records_stay BEFORE UPDATE ON staff_records
 BEGIN SELECT RAISE(ABORT, 'a record never changes'); END;
 
+CREATE TABLE stamps (
+    -- 1 if the file was a backup when it was first opened for writing.
+    is_copy     INTEGER NOT NULL DEFAULT 0,
+    -- Why the room is held.
+    lost        TEXT,
+    -- When a restore ended a hold, in microseconds since 1970.
+    released_at INTEGER
+) STRICT;
+
 CREATE TABLE table_records (
     table_id   BLOB    NOT NULL CHECK (length(table_id) = 16),
     seq        INTEGER NOT NULL CHECK (seq >= 1),
