@@ -3,6 +3,7 @@
 mod availability;
 mod crash;
 mod false_holds;
+mod lost_list;
 mod outage;
 mod recover;
 mod serving;
