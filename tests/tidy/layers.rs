@@ -24,7 +24,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
-        "catch_up deck_keys log reports row_audit staff store tournaments wallet_lists webhooks",
+        "catch_up deck_keys log reports row_audit staff stamps store tournaments wallet_lists webhooks",
     ]),
 ];
 
