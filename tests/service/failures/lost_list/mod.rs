@@ -138,7 +138,7 @@ fn list(old: &TestDb, restored: &TestDb, options: &[&str]) -> (Vec<Value>, Strin
 fn parse_list(output: RunOutput) -> (Vec<Value>, String) {
     assert_eq!(output.code, Some(0), "{}", output.err);
     let parse = |line| without(&serde_json::from_str(line).expect("JSON"), &["by", "time"]);
-    (output.out.lines().map(parse).collect(), output.err)
+    (output.out.trim().lines().map(parse).collect(), output.err)
 }
 
 fn without(line: &Value, fields: &[&str]) -> Value {

@@ -142,8 +142,8 @@ async fn read_histories(
 fn table_departures(table: &OccupiedTable, histories: Histories, notes: &mut Vec<String>) -> Vec<Line> {
     let [kept, lost] = [histories.kept, histories.lost]
         .map(|rows| rows.into_iter().filter_map(|row| DecodedRecord::decode(table.id, row, notes)).collect::<Vec<_>>());
-    let Some(last) = lost.last() else { return Vec::new() };
-    if last.is_closed() && !table.latest.is_closed() {
+    let Some(newest) = lost.last() else { return Vec::new() };
+    if newest.is_closed() && !table.latest.is_closed() {
         notes.push(format!("table {} was closed in the old database. Close it again before play resumes", table.id));
     }
 
@@ -152,7 +152,7 @@ fn table_departures(table: &OccupiedTable, histories: Histories, notes: &mut Vec
     let mut lines = Vec::new();
     for player in players.filter(|player| kept.iter().all(|record| record.is_seated(player))) {
         let Some(departure) = find_departure(player, &lost) else { continue };
-        if last.is_staying(player) {
+        if newest.is_staying(player) {
             let player = quote(player.as_str());
             notes.push(format!("{player} left table {} and sat down again. Only the departure is listed", table.id));
         }
