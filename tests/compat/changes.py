@@ -56,6 +56,12 @@ CHANGES = [
         ("f8e0dd4/json-errors",),
         {r'(?=\\"rake\\": {\\"amount)': r'\\"seat_count\\": 2, '},
     ),
+    # Its file has become optional.
+    Change(
+        "`tlog verifier-key` reads the database if",
+        ("f8e0dd4/options",),
+        {r'(?<="usage":"tlog verifier-key) <>': ""},
+    ),
 ]
 
 
