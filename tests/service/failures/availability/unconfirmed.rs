@@ -8,7 +8,7 @@ use razz_dealer::client::Client;
 use razz_dealer::engine::Action;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
-use support::command::ServeProcess;
+use support::command::{self, ServeProcess};
 use support::database::run;
 use support::errors::{
     DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, STREAM_CLOSED, assert_error, assert_error_in, describe_error,
@@ -89,12 +89,19 @@ impl Room {
         assert_eq!(shown, []);
     }
 
+    /// Promotes the standby. No dealer's URL names it, so an operator must confirm its address.
+    fn promote_standby(&mut self) {
+        self.pair.second.promote();
+        self.pair.fleet.database.move_to(&self.pair.second);
+        let moved = command::run(&["recover", "--database", &self.pair.fleet.database.dealer_url(), "--moved"]);
+        assert_eq!(moved.code, Some(0), "{}", moved.err);
+    }
+
     /// Promotes the standby, and checks that it lacks both commits.
     async fn fail_over(mut self) {
         self.pair.first.crash();
         self.pair.second.restart();
-        self.pair.second.promote();
-        self.pair.fleet.database.move_to(&self.pair.second);
+        self.promote_standby();
 
         let dealer = self.pair.fleet.serve();
         let mut client = dealer.client().await;
@@ -283,8 +290,7 @@ async fn idle_dealer_follows_its_address_to_the_new_primary() {
     let mut client = idle.client().await;
     let mut stream = watch_table(&mut client, &room.table.id).await.expect("a stream");
 
-    room.pair.second.promote();
-    room.pair.fleet.database.move_to(&room.pair.second);
+    room.promote_standby();
     relay.redirect(host_and_port(room.pair.second.url()));
     let other = room.pair.fleet.serve();
     let acted = send_ok(&mut other.client().await, &room.table.act(&room.hand, Action::BringIn, "")).await;
