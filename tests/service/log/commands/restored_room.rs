@@ -24,7 +24,7 @@ impl Room<'_> {
     /// Creates the keys and `razz.toml`, and starts the log.
     pub fn new(db: &TestDb) -> Room<'_> {
         let files = TestDir::new();
-        let root = files.new_key("tlog.key", LOG_NAME);
+        let verifier_key = files.new_key("tlog.key", LOG_NAME);
         let [deck_key, log_key] = ["deck.key", "tlog.key"].map(|name| files.path_arg(name));
         run_expecting(&["keys", "new", &deck_key], 0);
         let config =
@@ -32,7 +32,7 @@ impl Room<'_> {
         fs::write(files.path("razz.toml"), config).expect("written");
         fs::write(files.path("nothing.jsonl"), "\n").expect("written");
 
-        let room = Room { db, files, root };
+        let room = Room { db, files, root: verifier_key };
         room.run("tlog start", 0);
         room
     }
