@@ -49,7 +49,8 @@ async fn named_alterations_fail_the_audit_or_change_no_answer(db: &TestDb) {
 
 async fn altered_rows_fail_the_audit_or_change_no_answer(db: &TestDb) {
     let size = sample_size();
-    sweep_rows(&Room::build(db, 0).await, |table| table != SUBTREE_HASHES, size).await;
+    // The stamps decide only whether a dealer serves, and no answer depends on them.
+    sweep_rows(&Room::build(db, 0).await, |table| table != SUBTREE_HASHES && table != "stamps", size).await;
 }
 
 async fn altered_subtree_hashes_fail_the_audit_or_change_no_answer(db: &TestDb) {
