@@ -15,7 +15,7 @@ use crate::store::postgres::{
     Migrated, PostgresSettings, PostgresStore, UpgradeOutcome, upgrade_database_schema as upgrade_schema, url_warnings,
 };
 use crate::store::schema::require_complete_schema;
-use crate::store::sqlite::SqliteStore;
+use crate::store::sqlite::{SqliteStore, has_foreign_wal};
 use crate::store::{Store, StoreError};
 use crate::telemetry::write_to_stderr;
 
@@ -72,7 +72,19 @@ async fn open_sqlite(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
 /// Checks that the file is readable, so that a missing or unreadable file counts as bad input rather than an outage.
 /// Call this only before opening the database, because closing a file releases this process's SQLite locks on it.
 pub(in crate::cli) fn check_readable(path: &Path) -> io::Result<()> {
-    File::open(path).and_then(|mut file| file.read(&mut [0])).map(drop)
+    File::open(path).and_then(|mut file| file.read(&mut [0]))?;
+    check_no_foreign_wal(path)
+}
+
+/// Like [`check_readable`], this may be called only before opening the database.
+pub(super) fn check_no_foreign_wal(path: &Path) -> io::Result<()> {
+    if !has_foreign_wal(path) {
+        return Ok(());
+    }
+    Err(io::Error::other(
+        "the file is a backup, but the -wal file beside it has the latest commits of the database that it replaces. \
+         Move the -wal and -shm files to that database, and rename them to match it",
+    ))
 }
 
 /// Fails if a unique key is missing. Without one, a retried payment is booked twice, or two dealers both commit the

@@ -29,6 +29,7 @@ fn append_suffix(path: &Path, suffix: &str) -> PathBuf {
 /// deck key exist. For a blank file, the key file next to it is enough.
 pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_keys: bool) -> anyhow::Result<()> {
     let DatabaseUrl::Sqlite(path) = url else { return Ok(()) };
+    database::check_no_foreign_wal(path).with_context(|| format!("database {url}"))?;
 
     let has_key_file = url.key_path().is_some_and(|key| key.exists());
     let marker = append_suffix(path, MARKER_SUFFIX);
@@ -44,7 +45,8 @@ pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_
     let reason = if was_created { "a dealer has used it before" } else { "its key file exists" };
     bail!(
         "database {url}: the file is {state}, but {reason}. Restore it from a backup, with its -wal file if it had \
-         one. To start a new room without any chips or hands, delete {delete}"
+         one. To start a new room without any chips or hands, use another folder, or delete {delete}, the log key and \
+         its .witness file"
     )
 }
 

@@ -67,7 +67,7 @@ pub(crate) fn auxiliary_path(path: &Path, suffix: &str) -> PathBuf {
     name.into()
 }
 
-fn has_wal(path: &Path) -> bool {
+pub(super) fn has_wal(path: &Path) -> bool {
     std::fs::metadata(auxiliary_path(path, WAL)).is_ok_and(|log| log.len() > 0)
 }
 

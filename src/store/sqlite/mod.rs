@@ -58,6 +58,7 @@ pub(crate) use backup::{BackupSummary, back_up};
 use connection::Connection;
 pub(crate) use file::{FOREIGN_FILE, JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
 pub(crate) use lock::has_writer;
+pub(crate) use read_only::has_foreign_wal;
 use rows::{EPOCH, idle_duration};
 use types::to_integer;
 

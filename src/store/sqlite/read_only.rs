@@ -121,6 +121,12 @@ pub(super) fn is_backup(path: &Path) -> bool {
     !file::may_be_open(path) && uses_wal(path).is_ok_and(|uses_wal| !uses_wal)
 }
 
+/// Whether a backup was put beside the write-ahead log of the database that it replaces. SQLite would apply that log to
+/// the backup, which destroys both. This process must not have the database open.
+pub(crate) fn has_foreign_wal(path: &Path) -> bool {
+    file::has_wal(path) && uses_wal(path).is_ok_and(|uses_wal| !uses_wal)
+}
+
 fn uses_wal(path: &Path) -> io::Result<bool> {
     let mut header = [0; WRITE_VERSION_OFFSET + 1];
     File::open(path)?.read_exact(&mut header)?;

@@ -15,7 +15,11 @@ use crate::store::{StoreError, Writable};
 impl Writable for SqliteStore {
     async fn check_writable(&self) -> Result<(), StoreError> {
         let mut connection = self.connection.lock().await;
-        connection.check_file_not_replaced().await?;
+        if let Err(error) = connection.check_file_not_replaced().await {
+            // Each later command must then reconnect, and so fails with the same error.
+            connection.disconnect().await;
+            return Err(error);
+        }
         let checked =
             probe_write_access(connection.get_or_reconnect().await?, self.has_failed.load(Ordering::Relaxed)).await;
         self.has_failed.store(checked.is_err(), Ordering::Relaxed);

@@ -72,11 +72,14 @@ async fn full_sqlite_disk_makes_dealer_unready() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn deleted_sqlite_file_makes_dealer_unready() {
+async fn deleted_sqlite_file_makes_dealer_unready_and_stops_payments() {
     let folder = tempfile::tempdir().expect("a folder");
     let serve = ServeProcess::start(&folder.path().join("x.db"));
     fs::remove_file(folder.path().join("x.db")).expect("deleted");
     expect_not_ready(&serve, "deleted or replaced").await;
+
+    let refusal = serve.client().await.wallets.deposit(deposit(1, 100)).await.expect_err("no file would have it");
+    assert!(refusal.message().contains("deleted or replaced"), "{refusal}");
 }
 
 /// Breaks a database with one SQL script and repairs it with another. `{}` is replaced with the database's name.
