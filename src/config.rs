@@ -193,9 +193,9 @@ pub struct KeysConfig {
 #[derive(Clone, Debug, clap::Args)]
 #[doc(hidden)]
 pub struct LogKeysConfig {
-    /// The file with the key that signs the log. Create one with `razz-dealer tlog new-key`. To rotate the key, repeat
-    /// the option or separate the paths with colons (semicolons on Windows). Every key then signs, and all must have
-    /// the same name. For SQLite, the default is the database path with `.tlog-key` appended, and `serve` creates that
+    /// The file with the key that signs the log. Create one with `razz-dealer tlog new-key`. For several files, repeat
+    /// the option or separate the paths with colons (semicolons on Windows). Every key signs, and all must have the
+    /// same name. For SQLite, the default is the database path with `.tlog-key` appended, and `serve` creates that
     /// file. With Postgres, the log is not signed without this option.
     #[arg(long, env = "RAZZ_TLOG_KEY_FILE", value_name = "FILE", value_delimiter = PATH_LIST_SEPARATOR,
           value_parser = OsStringValueParser::new().map(PathBuf::from).try_map(parse_key_path))]

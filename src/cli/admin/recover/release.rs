@@ -3,21 +3,24 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::anyhow;
+use anyhow::{anyhow, ensure};
 
 use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::exit::{FINDING, RewordedError};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::Signer;
+use crate::keyfile;
 use crate::record::Micros;
 use crate::store::Store;
 use crate::text::escape_line;
-use crate::tlog::{Log, LogError, VerifiedLog, keys_for_release, verifiers_for_releases};
+use crate::tlog::{Log, LogError, VerifiedLog, keys_for_release};
 
 /// The keys in the log's key files, and where their verifier keys are published.
 pub(super) struct LogKeyFiles {
     roots: Vec<Signer>,
+    /// The roots that no rotation has replaced. A replaced key may have been stolen, so it only verifies the backup.
+    current: Vec<Signer>,
     configured: Vec<PathBuf>,
     default: Option<DefaultKeyFiles>,
 }
@@ -25,8 +28,21 @@ pub(super) struct LogKeyFiles {
 impl LogKeyFiles {
     pub fn load(url: &DatabaseUrl, config: &LogKeysConfig) -> anyhow::Result<LogKeyFiles> {
         let roots = log_keys::load_keys(url, config)?;
-        let configured = config.files().map(Path::to_owned).collect();
-        Ok(LogKeyFiles { roots, configured, default: DefaultKeyFiles::for_database(url) })
+        let configured: Vec<PathBuf> = config.files().map(Path::to_owned).collect();
+        let default = DefaultKeyFiles::for_database(url);
+
+        let mut current = roots.clone();
+        for file in configured.iter().chain(default.as_ref().map(|default| &default.secret)) {
+            let is_old_file = file.extension().is_some_and(|extension| extension == "old");
+            let old_file = if is_old_file { file.clone() } else { file.with_added_extension("old") };
+            let replaced = keyfile::log::load(&old_file)?.unwrap_or_default();
+            current.retain(|key| replaced.iter().all(|old| old.verifier() != key.verifier()));
+        }
+        ensure!(
+            roots.is_empty() || !current.is_empty(),
+            "a rotation has replaced all of these log keys. Append them to the dealers' key file, and name that file"
+        );
+        Ok(LogKeyFiles { roots, current, configured, default })
     }
 
     /// Checks that the log is one that these keys have signed. Returns `None` for a room that does not sign its log.
@@ -48,8 +64,8 @@ impl LogKeyFiles {
 
     /// Publishes the new verifier keys before anything is signed with them, and signs the first checkpoint.
     pub async fn start_new_log(&self, store: &Arc<dyn Store>, old: &VerifiedLog, time: Micros) -> anyhow::Result<()> {
-        let keys = keys_for_release(&self.roots, time);
-        self.publish(&keys, time)?;
+        let keys = keys_for_release(&self.current, time);
+        self.publish(&keys)?;
         for key in &keys {
             say!("new verifier key: {}", key.verifier());
         }
@@ -59,8 +75,11 @@ impl LogKeyFiles {
         Ok(())
     }
 
-    fn publish(&self, keys: &[Signer], time: Micros) -> anyhow::Result<()> {
-        let mut results: Vec<_> = self.configured.iter().map(|file| append_verifier_keys(file, time)).collect();
+    fn publish(&self, keys: &[Signer]) -> anyhow::Result<()> {
+        // The roots' own verifier keys may be missing from the file, and older evidence needs them.
+        let verifiers: Vec<_> = self.current.iter().chain(keys).map(|key| key.verifier().clone()).collect();
+        let append = |file: &PathBuf| log_keys::append_verifier_keys(file, &verifiers).map(drop);
+        let mut results: Vec<_> = self.configured.iter().map(append).collect();
         if let Some(default) = &self.default {
             // A permit that was left behind would let `serve` start the old log again.
             default.mark_log_started()?;
@@ -73,13 +92,6 @@ impl LogKeyFiles {
         }
         Ok(())
     }
-}
-
-/// Adds the verifier keys of a release to the `.pub` file beside a key file. It also adds the key file's own verifier
-/// keys if they are missing, because older evidence needs them.
-fn append_verifier_keys(key_file: &Path, time: Micros) -> anyhow::Result<()> {
-    let keys = verifiers_for_releases(&log_keys::load_key_file(key_file)?, &[time]);
-    log_keys::append_verifier_keys(key_file, &keys).map(drop)
 }
 
 fn explain_log_error(error: LogError) -> anyhow::Error {
@@ -96,8 +108,9 @@ fn explain_log_error(error: LogError) -> anyhow::Error {
             RewordedError { message, code: FINDING }.into()
         }
         _ => anyhow!(
-            "the database has no checkpoint that these log keys have signed, so nothing was changed. Name the key that \
-             was in use at the time of the backup with --tlog-key-file. If there is none, check the database with \
+            "the database has no checkpoint that these log keys have signed, so nothing was changed. If you have \
+             rotated the key since the backup, append the one of that time from the .old file to the key file. \
+             Otherwise, check the database with \
              `razz-dealer reconcile`. To accept its log as it is, run `razz-dealer tlog start`, which signs it under a \
              new name, and then this command again"
         ),

@@ -15,6 +15,7 @@ support::on_both_stores!(
     log_of_a_restored_room_continues_through_a_rotation,
     log_rotation_can_be_killed_at_each_write: ["needs strace: tests/run", "needs Postgres: tests/run"],
     log_rotation_refuses_the_key_of_another_log,
+    replaced_key_verifies_a_backup_but_gets_no_successor,
 );
 
 const ROTATE: &str = "keys rotate log";
@@ -59,6 +60,27 @@ async fn log_of_a_restored_room_continues_through_a_rotation(db: &TestDb) {
     fs::write(room.files.path("tlog.key"), rotated.clone() + &room.files.read("tlog.key.old")).expect("written");
     room.run(ROTATE, 0);
     assert_eq!(room.files.read("tlog.key"), rotated);
+}
+
+async fn replaced_key_verifies_a_backup_but_gets_no_successor(db: &TestDb) {
+    // Only the replaced key has signed this database, like a backup from before the rotation.
+    let room = Room::new(db);
+    let current = room.files.new_key("current.key", LOG_NAME);
+    fs::rename(room.files.path("tlog.key"), room.files.path("tlog.key.old")).expect("renamed");
+    fs::rename(room.files.path("current.key"), room.files.path("tlog.key")).expect("renamed");
+    room.run("recover --hold", 0);
+
+    let without_old = room.run("recover --resume nothing.jsonl", 2);
+    let only_old = room.run("recover --resume nothing.jsonl --tlog-key-file tlog.key.old", 2);
+    let both = room.files.read("tlog.key") + &room.files.read("tlog.key.old");
+    fs::write(room.files.path("tlog.key"), both).expect("written");
+    let resumed = room.run("recover --resume nothing.jsonl", 0);
+
+    assert_contains(&without_old.err, &["append the one of that time"]);
+    assert_contains(&only_old.err, &["a rotation has replaced all of these log keys"]);
+    let new = printed_key(&resumed.out);
+    assert_eq!(room.files.read("tlog.key.pub"), format!("{current}\n{new}\n"));
+    assert!(room.is_signed_by(&new).await);
 }
 
 #[tokio::test(flavor = "multi_thread")]
