@@ -16,6 +16,7 @@ use super::StoreError;
 use super::postgres::{self, PostgresSettings};
 use super::sqlite::{self, snapshot::Snapshot};
 use super::staff::{self, StaffRecord, StaffRow};
+use crate::evidence::{Frontier, Head};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 
@@ -165,6 +166,16 @@ impl RecordReader {
                  AND paid.table_id IS NULL AND paid.player = cash_out.player AND paid.actor = 'platform' \
                  AND paid.request_id = 'out-' || cash_out.seq",
         )
+    }
+
+    /// Returns the head of the tree that the log's first `size` leaves form. It is smaller if leaves are missing.
+    pub async fn log_head(&mut self, size: u64) -> Result<Head, ReadError> {
+        let mut tree = Frontier::default();
+        let mut leaves = self.rows::<(Vec<u8>,)>(format!("SELECT leaf FROM tlog_leaves WHERE n < {size} ORDER BY n"));
+        while let Some((leaf,)) = leaves.try_next().await? {
+            tree.push(&leaf);
+        }
+        Ok(tree.head())
     }
 
     /// Returns the currencies that any table has, in order.

@@ -12,7 +12,8 @@ const MAX_CAUSE_CHARS: usize = 200;
 /// Why a dealer must not serve its database.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Hold {
-    /// The database has gone back, for this reason. It is stored in the database, and so holds all dealers.
+    /// The database has gone back, or a restore has begun. The reason is stored in the database, and so holds
+    /// all dealers.
     Lost(String),
     /// The database lacks what this dealer has seen. The dealer may have been given the wrong one, so this holds no
     /// other dealer.
@@ -39,28 +40,29 @@ impl fmt::Display for Hold {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const RESTORE: &str = "list what was lost with `razz-dealer recover --old`, and repeat it with `razz-dealer \
                                recover --resume`: see docs/operate/restore.md";
-        const MOVE: &str = "If you have moved it and nothing was lost, run `razz-dealer recover --moved`";
+        const MOVE: &str = "Only after a planned move that has lost nothing, run `razz-dealer recover --moved`";
 
         match self {
             Hold::Lost(cause) => {
                 let cause: String = cause.chars().filter(|c| !c.is_control()).take(MAX_CAUSE_CHARS).collect();
-                write!(f, "the room is held, because its database has gone back ({cause}). To end the hold, {RESTORE}")
+                write!(f, "the room is held, because {cause}. To end the hold, {RESTORE}")
             }
             Hold::Behind => write!(
                 f,
                 "the room is held, because the database lacks what this dealer has seen. Check that --database names \
-                 the right one. If it is meant to be a new room, or the dealer has seen a rehearsal, delete the \
-                 dealer's witness file, and restart it. If it was restored, run `razz-dealer recover --hold`, {RESTORE}"
+                 the right one. If it was restored, run `razz-dealer recover --hold`, {RESTORE}. For a new room, or \
+                 after a rehearsal, stop the dealer and delete the file beside its key whose name ends in .witness. A \
+                 new room also needs a new log key"
             ),
             Hold::Copy => write!(
                 f,
-                "the room is held, because its database is a copy, which may be out of date. {MOVE}. Otherwise, \
-                 {RESTORE}"
+                "the room is held, because its database is a copy, which may be out of date. If it is a backup, \
+                 {RESTORE}. {MOVE}"
             ),
             Hold::Elsewhere => write!(
                 f,
-                "the room is held, because no dealer has served its database at this address, so it may be a restored \
-                 copy. {MOVE}. Otherwise, {RESTORE}"
+                "the room is held, because no dealer has served its database at this address. If it is a backup, \
+                 {RESTORE}. {MOVE}"
             ),
             Hold::Released => {
                 f.write_str("the database was restored while this dealer was running, so it must restart")
@@ -122,7 +124,9 @@ pub(super) fn judge(stamps: &Stamps, comparison: Comparison, served: Option<Serv
     // A standby gets no stamps, so its address proves nothing.
     let checks_address = !stamps.instance.is_standby && !served.is_some_and(|served| served.has_had_primary);
     match comparison {
-        Comparison::Lacks { is_certain: true } => Some(Hold::Lost("it lacks what a dealer has seen".to_owned())),
+        Comparison::Lacks { is_certain: true } => {
+            Some(Hold::Lost("its database has gone back, and lacks what a dealer has seen".to_owned()))
+        }
         Comparison::Lacks { is_certain: false } => Some(Hold::Behind),
         _ if stamps.is_copy => Some(Hold::Copy),
         _ if stamps.is_elsewhere && checks_address => Some(Hold::Elsewhere),

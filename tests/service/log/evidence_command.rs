@@ -69,7 +69,7 @@ async fn evidence_command_does_not_sign_a_held_database() {
     assert_eq!(run(&["recover", "--hold", "--database", &url]).code, Some(0));
     let [hand, key] = [stopped.hand.id.to_string(), format!("{url}.tlog-key")];
 
-    for (database, cause) in [(&url, "has gone back"), (&backup, "is a copy")] {
+    for (database, cause) in [(&url, "an operator has begun a restore"), (&backup, "is a copy")] {
         let refused = run(&["evidence", &hand, "--out", "-", "--database", database, "--tlog-key-file", &key]);
 
         assert_eq!((refused.code, refused.out.as_str()), (Some(3), ""), "{}", refused.err);

@@ -71,7 +71,7 @@ class Verdict(Enum):
     """The value is a part of the dealer's explanation."""
 
     SERVES = ""
-    LOST = "has gone back"
+    LOST = "To end the hold"
     BEHIND = "the database lacks what this dealer has seen"
     COPY = "is a copy"
     ELSEWHERE = "at this address"

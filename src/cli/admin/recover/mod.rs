@@ -39,21 +39,24 @@ const CALLER: &str = "recover";
 /// All options of `recover`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-To restore a backup, stop the dealers, load it, and run this command three times: with --hold, with --old to list what
-was lost, and with --resume to repeat the reviewed list. Play then stays stopped until `razz-dealer resume-play`. Each
-run is safe to interrupt and to repeat. See docs/operate/restore.md.
+To restore a backup, stop the dealers, and keep the old database, with the -wal file of SQLite. Load the backup, and on
+Postgres run `razz-dealer migrate --finish`. Then run this command three times: with --hold, with --old to list what was
+lost, and with --resume to repeat the reviewed list. Play stays stopped until `razz-dealer resume-play`. Each run is
+safe to interrupt and to repeat. See docs/operate/restore.md.
 
 Without these options or --moved, it lists each open hand with its ID and what it is waiting for, and then settles the
 hands that are due. A hand is due once play has ended and its table's `settle_after` time has passed. A running service
 settles due hands automatically, and no hand is ever settled twice. A table with damaged records is reported, and hands
 at the other tables are still handled.
 
-Exit codes: 0 success, 1 a line of the list was rejected, the log has forked, or a hand cannot be read, voided or
-settled, 2 wrong usage or input, or the database is not set up for this command, 3 the database is unavailable.")]
+Exit codes: 0 success, 1 the list is incomplete, one of its lines was rejected, the log has forked, or a hand cannot be
+read, voided or settled, 2 wrong usage or input, or the database is not set up for this command, 3 the database is
+unavailable.")]
 #[command(group = ArgGroup::new("step").args(["hold", "old", "resume", "moved"])
     .conflicts_with_all(["dry_run", "void_dealt_before", "stop_play", "reason", "request_id"]))]
 pub(in crate::cli) struct Options {
-    /// Hold the room, so that no dealer serves this database until --resume. Running dealers stop.
+    /// Hold the room, so that no dealer serves this database until --resume. Running dealers stop. This cannot be
+    /// undone: --resume voids the open hands and starts a new log, even if nothing was lost.
     #[arg(long, conflicts_with = "departure_choice")]
     hold: bool,
     #[command(flatten)]
@@ -120,7 +123,7 @@ pub(in crate::cli) async fn run_with(options: &Options) -> anyhow::Result<u8> {
     if options.hold {
         Box::pin(with_store(&url, postgres, Mode::Write, hold::hold_room)).await
     } else if options.list.old.is_some() {
-        list::run(&options.list, &url, postgres).await
+        list::run(&options.list, &url, postgres, options.load_witness(&url).as_ref()).await
     } else if options.moved {
         // An unreadable witness is only logged, and the operator must learn that the move was checked without it.
         let witness = with_warnings_printed(async { options.load_witness(&url) }).await;

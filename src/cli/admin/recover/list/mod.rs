@@ -13,19 +13,24 @@ use std::collections::BTreeSet;
 use anyhow::{Context, ensure};
 
 use crate::cli::args::database::{check_readable, postgres_settings, warn_about_url};
-use crate::cli::exit::CLEAN;
+use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::engine::Currency;
 use crate::os;
 use crate::record::Micros;
-use crate::store::loss::RecordReader;
+use crate::store::loss::{ReadError, RecordReader};
 use crate::text::{escape_for_terminal, escape_json};
+use crate::tlog::hold::Witness;
 use crate::world::World;
 use line::Line;
 
 const SAME_DATABASE: &str = "the old and the restored database are the same. Give --old the database that the backup \
     has replaced, and --database the one that you have loaded it into";
+
+const INCOMPLETE: &str = "the list may be incomplete, because the old database also lacks entries that a dealer has \
+    seen. Check that --old names the database that was in use last, and that an SQLite file has its -wal file. If \
+    there is no better one, add the missing lines from your platform's records";
 
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(super) struct ListArgs {
@@ -44,7 +49,12 @@ pub(super) struct ListArgs {
 
 /// Prints the list on standard output, and what its reviewer must know on standard error. No line is printed until both
 /// databases have been read.
-pub(super) async fn run(args: &ListArgs, restored: &DatabaseUrl, postgres: &PostgresConfig) -> anyhow::Result<u8> {
+pub(super) async fn run(
+    args: &ListArgs,
+    restored: &DatabaseUrl,
+    postgres: &PostgresConfig,
+    witness: Option<&Witness>,
+) -> anyhow::Result<u8> {
     let old = DatabaseUrl::parse(args.old.as_deref().unwrap_or_default()).context("--old")?;
     // The error does not quote the value, which may be a misplaced URL with a password.
     let currencies: BTreeSet<&str> = args.departures.iter().map(String::as_str).collect();
@@ -52,8 +62,8 @@ pub(super) async fn run(args: &ListArgs, restored: &DatabaseUrl, postgres: &Post
     ensure!(are_valid, "--departures: expected currencies separated by spaces, each of {}", Currency::EXPECTED);
 
     let mut notes = Vec::new();
-    let lines = Box::pin(read_list(&old, restored, postgres, &currencies, &mut notes)).await;
-    let lines = lines.context("nothing was listed")?;
+    let read = Box::pin(read_list(&old, restored, postgres, &currencies, witness, &mut notes)).await;
+    let List { lines, is_incomplete } = read.context("nothing was listed")?;
     for line in &lines {
         say!("{}", escape_json(&serde_json::to_string(line)?));
     }
@@ -66,7 +76,16 @@ pub(super) async fn run(args: &ListArgs, restored: &DatabaseUrl, postgres: &Post
     }
 
     audit::audit_and_summarise(restored, postgres).await;
+    if is_incomplete {
+        warn(INCOMPLETE);
+        return Ok(FINDING);
+    }
     Ok(CLEAN)
+}
+
+struct List {
+    lines: Vec<Line>,
+    is_incomplete: bool,
 }
 
 async fn read_list(
@@ -74,8 +93,9 @@ async fn read_list(
     restored: &DatabaseUrl,
     postgres: &PostgresConfig,
     currencies: &BTreeSet<&str>,
+    witness: Option<&Witness>,
     notes: &mut Vec<String>,
-) -> anyhow::Result<Vec<Line>> {
+) -> anyhow::Result<List> {
     let (mut old, mut restored) = open_both(old, restored, postgres, notes).await?;
     let staff = old.lost_staff_records(&mut restored).await?;
     let tables = tables::read_occupied_tables(&mut restored, notes).await?;
@@ -88,6 +108,10 @@ async fn read_list(
     }
 
     let payments = old.compare_payments(&mut restored).await?;
+    let is_incomplete = match witness {
+        Some(witness) => do_both_lack(witness, &mut old, &mut restored).await?,
+        None => false,
+    };
     old.finish().await?;
     restored.finish().await?;
 
@@ -100,7 +124,25 @@ async fn read_list(
             payments.added
         ));
     }
-    Ok(lines)
+    Ok(List { lines, is_incomplete })
+}
+
+/// Whether the witness is of this room, and has seen entries that neither database has. Call this last, because a
+/// failed read ends a transaction.
+async fn do_both_lack(
+    witness: &Witness,
+    old: &mut RecordReader,
+    restored: &mut RecordReader,
+) -> Result<bool, ReadError> {
+    // The root of a tree with one leaf is that leaf's hash.
+    if Some(restored.log_head(1).await?.root) != witness.first_leaf {
+        return Ok(false);
+    }
+
+    // The old log may be unreadable, and the list must still be printed.
+    let Witness { head, .. } = *witness;
+    let old_has_head = old.log_head(head.size).await.is_ok_and(|found| found == head);
+    Ok(!old_has_head && restored.log_head(head.size).await? != head)
 }
 
 /// Opens the old and the restored database, and fails if they are one database under any two names.

@@ -19,6 +19,7 @@ support::on_both_stores!(
     restore_repeats_what_was_lost_and_leaves_play_stopped,
     each_restore_of_one_backup_gets_its_own_log,
     planned_move_keeps_the_log_and_the_open_hand,
+    list_from_an_outdated_old_database_is_called_incomplete,
 );
 
 fn printed_verifier(ended: &RunOutput) -> Verifier {
@@ -144,6 +145,36 @@ async fn hold_stops_a_running_dealer() {
 
     assert_eq!(dealer.wait_for_exit(), Some(3));
     room.assert_held(&db);
+}
+
+async fn list_from_an_outdated_old_database_is_called_incomplete(live: &TestDb) {
+    let (room, _) = Room::with_open_hand(live).await;
+    let (restored, outdated) = (room.copy(live).await, room.copy(live).await);
+    let dealer = room.serve(live);
+    let mut client = dealer.client().await;
+    client.wallets.withdraw(withdraw(1, 500)).await.expect("paid out");
+    stop(dealer, client);
+    let list = |old: &TestDb| room.run(&restored, &["recover", "--old", &old.dealer_url(), "--no-departures"]);
+
+    assert_exit(&list(&outdated), 1, &["the old database also lacks entries that a dealer has seen"]);
+    assert_exit(&list(live), 0, &["Withdraw"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backup_beside_the_wal_file_of_the_old_database_is_not_opened() {
+    let db = TestDb::sqlite();
+    let (room, dealer, _client) = Room::with_players(&db).await;
+    let backup = room.copy(&db).await;
+    dealer.kill();
+    fs::copy(backup.url(), db.url()).expect("restored");
+    let read_wal = || fs::read(db.url() + "-wal").expect("the -wal file");
+    let wal = read_wal();
+
+    for command in [&["serve", "--listen", "127.0.0.1:0"][..], &["recover", "--hold"], &["reconcile"]] {
+        assert_exit(&room.run(&db, command), 2, &["Move the -wal and -shm files"]);
+    }
+
+    assert_eq!(read_wal(), wal);
 }
 
 fn write_blank_list(folder: &tempfile::TempDir) -> String {
