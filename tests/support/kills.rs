@@ -70,12 +70,12 @@ pub async fn run_until_write(db: &TestDb, command: Command, nth: u32) -> RunOutp
     let mut blocker = WriteBlocker::install(&fleet.database, nth).await;
     let mut process = Process::spawn(command);
 
-    let blocked = blocker.wait_for(&mut process).await;
-    if blocked.is_some() {
+    let waiting_session = blocker.wait_for(&mut process).await;
+    if waiting_session.is_some() {
         process.signal("KILL");
     }
     let ended = process.finish(TIMEOUT);
-    blocker.remove(blocked).await;
+    blocker.remove(waiting_session).await;
     ended
 }
 

@@ -88,7 +88,7 @@ class RestoredRoom(Room):
         shutil.copy(self.folder / "razz.db.tlog-key", self.folder / f"{self.database}.tlog-key")
 
         self.recover("--hold")
-        self.keep(repeated, self.recover("--old=razz.db", "--no-departures").splitlines())
+        self.keep(repeated, self.recover("--old=razz.db", "--no-departures").strip().splitlines())
         self.recover("--resume=lost")
 
         self.service, _ = self.serve(self.address)

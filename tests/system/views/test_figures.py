@@ -65,6 +65,7 @@ class Maintenance(TestCase):
         database = played_room().copy()
 
         database.migrate()
+        run(BINARY, "recover", "--database", database.dealer, "--moved")
         with serve(database) as dealer:
             dealer.command("report", "rebuild")
             dealer.wait_for_reports()

@@ -82,9 +82,9 @@ async fn seizure_keeps_its_place_after_a_clock_step(old: &TestDb) {
     let restored = lose_seizures(old).await;
     let [withdrawal, freeze, first, bonus, second, end, rest] = lost_requests();
     let streams = [vec![&freeze, &first, &second, &end], vec![&withdrawal, &first, &rest], vec![&bonus, &second]];
-    let reset = |table: &str| format!("UPDATE {table} SET stored_at = {};", old.time_literal(0));
+    let backdate = |table: &str| format!("UPDATE {table} SET stored_at = {};", old.time_literal(0));
 
-    for change in [reset("staff_records"), reset("wallet_records")] {
+    for change in [backdate("staff_records"), backdate("wallet_records")] {
         let (lines, _) = list(&changed_copy(old, &change).await, &restored, NO_DEPARTURES);
 
         for stream in &streams {
@@ -93,7 +93,7 @@ async fn seizure_keeps_its_place_after_a_clock_step(old: &TestDb) {
     }
 
     // If all times are equal, the first withdrawal must still come before the block, and the last one after its end.
-    let simultaneous = changed_copy(old, &(reset("staff_records") + &reset("wallet_records"))).await;
+    let simultaneous = changed_copy(old, &(backdate("staff_records") + &backdate("wallet_records"))).await;
     let (lines, _) = list(&simultaneous, &restored, NO_DEPARTURES);
     assert_eq!((lines.first(), lines.last()), (Some(&withdrawal), Some(&rest)));
 }

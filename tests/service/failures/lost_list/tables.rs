@@ -1,8 +1,9 @@
 //! Tests the departures and the tournaments of the list. `tests/system/restore` has the other ways to leave a seat.
 
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, UNIX_EPOCH};
 
 use razz_dealer::pb;
+use razz_dealer::world::World;
 use serde_json::{Value, json};
 use support::requests::{ONE_HOUR, STAKES, TABLE, create, settings, update};
 use support::test_dealer::TestDb;
@@ -23,8 +24,9 @@ const SAFE_CUP: &str = "0198c0de-0000-7000-8000-0000000000cc";
 
 /// Creates a tournament table whose levels last an hour, and which began 70 minutes ago.
 pub async fn create_cup(server: &mut TestServer, table: &str, currency: &str) {
+    let now = UNIX_EPOCH + Duration::from_micros(World::system().now().cast_unsigned());
     let tournament = pb::Tournament {
-        start_time: Some((SystemTime::now() - Duration::from_mins(70)).into()),
+        start_time: Some((now - Duration::from_mins(70)).into()),
         levels: [ONE_HOUR, ONE_HOUR, None].map(|duration| pb::Level { stakes: STAKES, duration }).to_vec(),
         ..pb::Tournament::default()
     };
