@@ -319,7 +319,9 @@ impl Drop for ServeProcess {
 fn address_in_log(log: &str, messages: &[&str]) -> Option<SocketAddr> {
     let mut lines = log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
     let line = lines.find(|line| messages.iter().any(|message| line["fields"]["message"] == *message))?;
-    Some(line["fields"]["address"].as_str()?.parse().expect("an address"))
+    // The line `starting` has only the port.
+    let address = line["fields"]["address"].as_str().map(str::to_owned);
+    Some(address.unwrap_or_else(|| format!("127.0.0.1:{}", line["fields"]["port"])).parse().expect("an address"))
 }
 
 /// Returns a free address for a process that cannot use port 0. No other test in this run gets the same port, and the

@@ -146,7 +146,8 @@ impl Listeners {
 async fn log_slow_start(server: &Server, address: SocketAddr) {
     sleep(SLOW_START).await;
     if server.is_starting() {
-        tracing::info!(%address, "starting");
+        // Scripts take the first address in the log as the sign that the dealer serves.
+        tracing::info!(port = address.port(), "starting");
     }
     std::future::pending::<()>().await;
 }
