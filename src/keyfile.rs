@@ -215,7 +215,7 @@ fn write_new_file(path: &Path, text: &[u8]) -> std::io::Result<()> {
     let mut file =
         builder.prefix(".razz-dealer-key-").make_in(folder, |name| os::create_file(name, os::PRIVATE_MODE))?;
     file.write_all(text)?;
-    file.as_file().sync_all()?;
+    os::sync_file(file.as_file())?;
     file.persist_noclobber(path).map_err(|error| error.error)?;
     os::sync_folder(folder)
 }

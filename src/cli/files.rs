@@ -35,7 +35,7 @@ impl AtomicFile {
     pub fn with_contents(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<AtomicFile> {
         let (pending, mut file) = AtomicFile::create(path, mode)?;
         file.write_all(bytes)?;
-        file.sync_all()?;
+        os::sync_file(&file)?;
         Ok(pending)
     }
 
@@ -79,7 +79,7 @@ impl AtomicFile {
             && first.reopen().and_then(|file| os::sync_file_system(&file)).with_context(folder_name)?;
         if !are_synced {
             for file in &files {
-                file.reopen().and_then(|open| open.sync_all()).with_context(|| file.path.display().to_string())?;
+                file.reopen().and_then(|open| os::sync_file(&open)).with_context(|| file.path.display().to_string())?;
             }
         }
 
@@ -93,7 +93,7 @@ impl AtomicFile {
     /// Writes `bytes` to the open `file`, and durably moves it over whatever is at the final path.
     fn write_and_replace(self, mut file: File, bytes: &[u8]) -> io::Result<()> {
         file.write_all(bytes)?;
-        file.sync_all()?;
+        os::sync_file(&file)?;
         self.temporary.persist(&self.path)?;
         sync_parent_folder(&self.path)
     }
@@ -201,7 +201,7 @@ fn write_in_place(path: &Path, bytes: &[u8]) -> io::Result<()> {
 
     // A pipe or a device cannot be synced.
     if !is_stream && file.metadata()?.is_file() {
-        file.sync_all()?;
+        os::sync_file(&file)?;
     }
     Ok(())
 }

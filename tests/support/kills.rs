@@ -81,11 +81,15 @@ pub async fn run_until_write(db: &TestDb, command: Command, nth: u32) -> RunOutp
 
 /// Wraps `command` so that it is killed when one of its threads makes one of these system calls for the `nth` time.
 pub fn kill_at_call(command: &Command, calls: &str, nth: u32) -> Command {
-    let mut strace = Command::new("strace");
     // `--seccomp-bpf` would be faster, but strace then delivers no signal.
-    strace.args(["-f", "-o", "/dev/null", "-e", &format!("trace={calls}")]);
-    strace.args(["-e", &format!("inject={calls}:signal=KILL:when={nth}")]);
-    strace.arg(command.get_program()).args(command.get_args());
+    let inject = format!("inject={calls}:signal=KILL:when={nth}");
+    with_strace(command, &["-o", "/dev/null", "-e", &format!("trace={calls}"), "-e", &inject])
+}
+
+/// Wraps `command` so that strace follows all of its threads.
+pub fn with_strace(command: &Command, options: &[&str]) -> Command {
+    let mut strace = Command::new("strace");
+    strace.arg("-f").args(options).arg(command.get_program()).args(command.get_args());
     strace.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
 
     if let Some(folder) = command.get_current_dir() {

@@ -15,12 +15,12 @@ use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig};
 use crate::evidence::{Checkpoint, Signer};
 use crate::fairness::SealingKeys;
-use crate::keyfile;
 use crate::store::sqlite::{self, BackupSummary, Schema, SqliteStore};
 use crate::store::{Store, StoreError};
 use crate::text::escape_for_terminal;
 use crate::tlog::keys_for_checkpoint;
 use crate::world::World;
+use crate::{keyfile, os};
 
 /// Options of `backup`.
 #[derive(Clone, Debug, clap::Args)]
@@ -160,7 +160,7 @@ async fn write_verified_copy(
         Schema::Older => None,
     };
 
-    file.sync_all()?;
+    os::sync_file(&file)?;
     pending.publish()?;
     Ok((copied, report))
 }

@@ -119,7 +119,7 @@ fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut file = tempfile::Builder::new().make_in(folder, |name| os::create_file(name, 0o644))?;
     file.write_all(text.as_bytes())?;
-    file.as_file().sync_all()?;
+    os::sync_file(file.as_file())?;
     NamedTempFile::persist(file, path)?;
     Ok(os::sync_folder(folder)?)
 }

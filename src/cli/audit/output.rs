@@ -69,7 +69,7 @@ impl Output {
             Output::Stream(_) => Ok(()),
             Output::File(pending, file) => {
                 let name = pending.path().display().to_string();
-                file.sync_all().and_then(|()| pending.publish()).context(name)
+                os::sync_file(&file).and_then(|()| pending.publish()).context(name)
             }
             Output::Folder { drafts, .. } => AtomicFile::publish_all(drafts),
         }

@@ -70,11 +70,25 @@ pub fn already_exists_error() -> io::Error {
     Errno::EXIST.into()
 }
 
+/// Syncs a file to disk.
+pub fn sync_file(file: &File) -> io::Result<()> {
+    const UNSUPPORTED: [Errno; 4] = [Errno::NOTSUP, Errno::OPNOTSUPP, Errno::NOTTY, Errno::INVAL];
+
+    match file.sync_all() {
+        // On macOS, `sync_all` is `F_FULLFSYNC`, which an SMB share refuses. Any other error must not be retried,
+        // because the second sync could succeed although data was lost.
+        Err(error) if Errno::from_io_error(&error).is_some_and(|code| UNSUPPORTED.contains(&code)) => {
+            Ok(rustix::fs::fsync(file)?)
+        }
+        synced => synced,
+    }
+}
+
 /// Syncs a folder's list of files to disk.
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
     use io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
 
-    match File::open(folder).and_then(|folder| folder.sync_all()) {
+    match File::open(folder).and_then(|folder| sync_file(&folder)) {
         // The folder may be unreadable, and some network file systems can sync only files.
         Err(error) if matches!(error.kind(), InvalidInput | PermissionDenied | Unsupported) => {
             rustix::fs::sync();
@@ -87,6 +101,14 @@ pub fn sync_folder(folder: &Path) -> io::Result<()> {
 /// Syncs all files in the file system of `file` with one wait. Returns `false` if the system cannot do that.
 #[cfg(target_os = "linux")]
 pub fn sync_file_system(file: &File) -> io::Result<bool> {
+    // The magic numbers of ext4, XFS, Btrfs, F2FS, overlayfs and tmpfs. Others, such as most FUSE mounts, can report
+    // success without having synced anything.
+    const SYNCED_AS_A_WHOLE: [u32; 6] = [0xef53, 0x5846_5342, 0x9123_683e, 0xf2f5_2010, 0x794c_7630, 0x0102_1994];
+
+    let kind = rustix::fs::fstatfs(file).ok().and_then(|found| u32::try_from(found.f_type).ok());
+    if !kind.is_some_and(|kind| SYNCED_AS_A_WHOLE.contains(&kind)) {
+        return Ok(false);
+    }
     rustix::fs::syncfs(file)?;
     Ok(true)
 }

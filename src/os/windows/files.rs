@@ -36,6 +36,10 @@ pub fn already_exists_error() -> io::Error {
     io::Error::from_raw_os_error(ERROR_FILE_EXISTS)
 }
 
+pub fn sync_file(file: &File) -> io::Result<()> {
+    file.sync_all()
+}
+
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
     // Either right is enough. In the root of the system drive, users have only the second.
     let folder = open_with_access(folder, FILE_WRITE_DATA).or_else(|_| open_with_access(folder, FILE_APPEND_DATA))?;

@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use crate::os;
+
 /// Its modification time is that of the last completed check.
 pub(super) struct MetricsFile {
     path: PathBuf,
@@ -37,7 +39,7 @@ impl MetricsFile {
         file.set_len(text.len() as u64)?;
 
         if self.synced_alarms != Some(alarms) {
-            file.sync_all()?;
+            os::sync_file(&file)?;
             self.synced_alarms = Some(alarms);
         }
         Ok(())

@@ -10,7 +10,7 @@ use crate::cli::files::sync_parent_folder;
 use crate::cutter::Cutter;
 use crate::evidence::decode_text;
 use crate::evidence::receipts::MAX_KIB;
-use crate::input;
+use crate::{input, os};
 
 /// Loads the file's receipts into `cutter`, creating the file if it is missing. Adds a newline if the last line is
 /// incomplete. An unreadable file is left unchanged.
@@ -40,7 +40,7 @@ pub(super) fn append(path: &Path, lines: &str) -> io::Result<()> {
     let mut bytes = bytes_to_finish_last_line(&mut file, size, bom)?;
     bytes.extend(encode_to_match_bom(bom, lines));
     file.write_all(&bytes)?;
-    file.sync_data()
+    os::sync_file(&file)
 }
 
 /// Returns the bytes that end the file's last line, if it is incomplete. Another program that shares the file may have

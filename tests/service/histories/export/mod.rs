@@ -8,6 +8,8 @@ pub mod long_hands;
 #[cfg(unix)]
 mod modes;
 mod names;
+#[cfg(target_os = "linux")]
+mod syncs;
 mod trackers;
 mod voided;
 
