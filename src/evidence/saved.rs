@@ -20,6 +20,8 @@ const MISREAD_BYTE_ORDER_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
 const SIGNATURE_BYTES: usize = 68;
 /// How deeply JSON strings may be nested. In a saved response, the evidence is a string that contains strings.
 const JSON_DEPTH: u8 = 3;
+/// The most lines and words, taken together, in a file of checkpoints. Each needs memory, however short it is.
+const MAX_PIECES: usize = 1_000_000;
 const NO_CHECKPOINT: Malformed = Malformed("a checkpoint: the name of a log, a size, a root and a signature");
 
 /// Decodes UTF-8, UTF-16 or Windows-1252 text. Converts line endings to line feeds, and drops invisible characters such
@@ -132,6 +134,12 @@ struct Word<'a> {
 /// may be added or missing, and any text may replace the em dash before a signature.
 /// It may also be part of an inclusion proof or a JSON string, as in evidence and in the API's responses.
 pub(crate) fn find_checkpoints(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>> {
+    // Quotation marks and escapes count as separators, because a JSON string is searched too.
+    let words = text.split(|letter: char| letter.is_whitespace() || letter == '"' || letter == '\\');
+    if words.filter(|word| !word.is_empty()).chain(text.lines()).nth(MAX_PIECES).is_some() {
+        return vec![Err(Malformed("checkpoints in a file of at most a million lines and words"))];
+    }
+
     let found = find_in_text_and_json(text, JSON_DEPTH);
     if found.is_empty() { vec![Err(NO_CHECKPOINT)] } else { found }
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 use std::str::Lines;
 use std::time::Duration;
@@ -98,14 +98,10 @@ impl StateFile {
                 .await
                 .context("cannot acquire the lock file")?;
 
-            let state = match std::fs::read(&path) {
+            let state = match File::open(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
                 Err(error) => return Err(error.into()),
-                Ok(bytes) => {
-                    // Invalid text becomes empty, which `decode` reports as a damaged file.
-                    let text = input::decode_text(bytes).unwrap_or_default();
-                    Some(decode(&text, extent)?)
-                }
+                Ok(file) => Some(decode(&read_text(file)?, extent)?),
             };
             ensure!(state.is_some() || extent == Extent::Full, MISSING_FILE_ERROR);
             anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
@@ -136,6 +132,19 @@ async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
             }
         }
     }
+}
+
+/// A state file grows with its room, and so has no size limit. Any other file is rejected by its first bytes.
+fn read_text(mut file: File) -> anyhow::Result<String> {
+    const START_BYTES: u64 = 128;
+
+    let mut bytes = Vec::new();
+    (&file).take(START_BYTES).read_to_end(&mut bytes)?;
+    let start = input::normalise_encoding(bytes.clone()).unwrap_or_default();
+    ensure!(start.trim_ascii_start().starts_with(br#"{"razz_audit_state""#), damaged_file_error());
+
+    file.read_to_end(&mut bytes)?;
+    input::decode_text(bytes).map_err(|_| damaged_file_error())
 }
 
 fn encode(

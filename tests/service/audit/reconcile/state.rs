@@ -337,3 +337,23 @@ async fn full_check_clears_an_obsolete_late_record_finding() {
     assert_exit(&audited.check(&["--full"]), 0, &["warning: wallet of cy, record 1: it was stored 7 s late"]);
     assert_exit(&audited.check(&[]), 0, &[]);
 }
+
+#[tokio::test]
+#[cfg(target_os = "linux")]
+#[ignore = "needs prlimit: tests/run"]
+async fn huge_wrong_files_are_rejected_with_little_memory() {
+    let audited = AuditedDb::new().await;
+    let line_breaks = write_file(audited.folder.path(), "breaks", &"\n".repeat(16 << 20));
+    let huge = write_file(audited.folder.path(), "huge", "");
+    fs::File::options().write(true).open(&huge).and_then(|file| file.set_len(4 << 30)).expect("a sparse file");
+    let (program, url, key) = (program(), audited.owner.url(), signer(1).verifier().to_string());
+
+    for (options, why) in [
+        (&["--state", &huge][..], "not a state file"),
+        (&["--checkpoint", &line_breaks, "--verifier-key", &key], "at most a million lines and words"),
+    ] {
+        let line = [&["--data=2000000000", &program, "reconcile", "--database", &url], options].concat();
+
+        assert_exit(&Process::spawn(command_for("prlimit", &line)).finish(support::wait::TIMEOUT), 2, &[why]);
+    }
+}
