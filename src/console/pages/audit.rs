@@ -13,6 +13,7 @@ use crate::console::html::format::{self, count_with_noun};
 use crate::console::html::{links, widgets};
 use crate::console::http::{self, PageResult};
 use crate::console::layout;
+use crate::evidence::Checkpoint;
 use crate::pb;
 
 const MAX_FINDINGS: usize = 200;
@@ -100,7 +101,8 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
         findings.truncate(MAX_FINDINGS);
         warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
-            let outcome = render_outcome(&page, &summary, &findings, &warnings, &message.not_checked);
+            let signature = check_signature(&page).await;
+            let outcome = render_outcome(&page, &summary, &findings, &warnings, &message.not_checked, &signature);
             return Some((outcome_line(outcome), None));
         }
 
@@ -110,16 +112,40 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
     Ok(http::streaming_response(CONTENT_TYPE, lines))
 }
 
+/// What the console's verifier keys say about the stored checkpoint. The dealer may have other keys, or none.
+enum Signature {
+    NoKeys,
+    Valid,
+    Invalid,
+    Unavailable(Problem),
+}
+
+async fn check_signature(page: &PageContext) -> Signature {
+    let keys = page.console.verifier_keys();
+    if keys.is_empty() {
+        return Signature::NoKeys;
+    }
+
+    let is_valid = |note: &str| note.parse::<Checkpoint>().is_ok_and(|note| note.verify(keys).is_ok());
+    match call!(page, log.get_checkpoint(pb::GetCheckpointRequest::default())) {
+        Ok(newest) if is_valid(&newest.checkpoint) => Signature::Valid,
+        Ok(_) => Signature::Invalid,
+        Err(problem) => Signature::Unavailable(problem),
+    }
+}
+
 fn render_outcome(
     page: &PageContext,
     summary: &pb::ReconcileSummary,
     findings: &[pb::Finding],
     warnings: &[String],
     not_checked: &[String],
+    signature: &Signature,
 ) -> Markup {
     let coverage = summary.coverage.unwrap_or_default();
     let unopened_decks = if page.params.has("decks") { summary.hand_count - coverage.opened_deck_count } else { 0 };
-    let is_clean = summary.finding_count == 0 && unopened_decks <= 0;
+    let is_unsigned = matches!(signature, Signature::Invalid | Signature::Unavailable(_));
+    let is_clean = summary.finding_count == 0 && unopened_decks <= 0 && !is_unsigned;
     let scripted = coverage.scripted_hand_count.unwrap_or(0);
 
     html! {
@@ -130,13 +156,20 @@ fn render_outcome(
                 @if unopened_decks > 0 {
                     (count_with_noun(unopened_decks, "deck")) " could not be checked: destroyed, or without the key. "
                 }
+                @match signature {
+                    Signature::Invalid => "None of the console's verifier keys has signed the stored checkpoint. ",
+                    Signature::Unavailable(_) => "The stored checkpoint could not be checked. ",
+                    Signature::NoKeys | Signature::Valid => {}
+                }
             }
             "Checked: " (count_with_noun(summary.hand_count, "hand")) ", "
             (count_with_noun(summary.table_count, "table")) ", "
             (count_with_noun(summary.wallet_count, "wallet")) " and "
             (count_with_noun(coverage.opened_deck_count, "deck")) "."
             @if coverage.report_leaf_count > Some(0) { " The reports were compared with the records." }
+            @if let Signature::Valid = signature { " The stored checkpoint has a valid signature." }
         }
+        @if let Signature::Unavailable(problem) = signature { (widgets::error_notice(problem)) }
         @if scripted > 0 {
             p.notice.warn { "Not random: " (count_with_noun(scripted, "hand")) " with a scripted deck." }
         }

@@ -6,7 +6,7 @@ use crate::pb;
 const NEVER_CHECKED: [&str; 2] = [
     "the order of different tables in exports and in the queue of the log, and differences in time of up to 5 s",
     "the positions of webhooks, the lists of old keys and of migrations, and the signature of the stored checkpoint \
-     unless the database is read directly with a verifier key",
+     unless the check has a key of the log",
 ];
 
 const REPORTS: &str = "the reports of rake, results, sessions, pairs and losses";

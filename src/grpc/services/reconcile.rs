@@ -45,7 +45,8 @@ pub(in crate::grpc) fn start_reconciliation(
     let requested = convert::parse_audit_request(request)?;
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
     let salt = World::system().random().map_err(|_| DealerError::NoEntropy)?;
-    let scope = Scope { keys, salt, shares_store: true, ..requested };
+    let verifier_keys = dealer.log().verifiers().cloned().collect();
+    let scope = Scope { keys, verifier_keys, salt, shares_store: true, ..requested };
 
     let permit = dealer.begin_reconciliation()?;
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);

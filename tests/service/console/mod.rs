@@ -1,5 +1,6 @@
 //! Tests how the console starts, connects and stops. `tests/console` tests its pages in a browser.
 
+mod audit;
 mod connections;
 mod home;
 mod slow_reports;

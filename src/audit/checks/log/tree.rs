@@ -22,7 +22,7 @@ pub async fn read_log_state(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
         }
         state => {
             let state = state?;
-            check_stored_signature(findings, &state, &inputs.scope.verifier_keys);
+            check_stored_signature(findings, &state, inputs.scope);
             Ok(Some(state))
         }
     }
