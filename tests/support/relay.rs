@@ -31,6 +31,9 @@ struct Faults {
     /// If a client sends these bytes, the relay forwards neither them nor anything that the client sends later.
     stops_at: Option<Vec<u8>>,
     has_stopped: Arc<AtomicBool>,
+    /// The first message with these bytes is held back for this long.
+    delays_once: Option<(Vec<u8>, Duration)>,
+    has_delayed: Arc<AtomicBool>,
 }
 
 pub struct Relay {
@@ -80,6 +83,16 @@ impl Relay {
     /// Delays the traffic in each direction, as a distant server does.
     pub fn delay(&self, delay: Duration) {
         self.state.send_modify(|state| state.delay = delay);
+    }
+
+    /// Delays the first message that contains `bytes`, as a lost packet does.
+    pub fn delay_once(&self, bytes: &[u8], delay: Duration) {
+        self.state.send_modify(|state| state.delays_once = Some((bytes.to_vec(), delay)));
+    }
+
+    /// Whether anybody has sent the bytes that were passed to [`Relay::delay_once`].
+    pub fn has_delayed(&self) -> bool {
+        self.state.borrow().has_delayed.load(Ordering::Relaxed)
     }
 
     /// Leads new connections to another server, as a changed DNS name does. Open connections stay where they are.
@@ -172,6 +185,12 @@ async fn pump(
             state.has_stopped.store(true, Ordering::Relaxed);
             // Never return, so that the connection stays open for as long as the relay runs.
             return std::future::pending().await;
+        }
+        if let Some((bytes, delay)) = &state.delays_once
+            && contains(bytes)
+            && !state.has_delayed.swap(true, Ordering::Relaxed)
+        {
+            tokio::time::sleep(*delay).await;
         }
         match (&side, &state.drops_response_to) {
             (Side::Client(matched), Some(bytes)) if contains(bytes) => _ = matched.send_replace(true),

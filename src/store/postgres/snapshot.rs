@@ -1,21 +1,22 @@
 //! Opens one read-only transaction, without checking the schema or the server's role.
 
-use sqlx::PgConnection;
+use sqlx::{AssertSqlSafe, PgConnection};
 
 use super::error::Failure;
 use super::link::heartbeat::connect_to_primary;
+use super::link::options::with_result_settings;
 use super::settings::PostgresSettings;
 use crate::store::StoreError;
 
-/// With `row_security` off, hidden rows make a query fail instead of shortening its result. A role's own timeouts are
-/// lifted, because a query reads a whole table, and the session is idle while another database is read.
-const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL search_path = public; \
-    SET LOCAL row_security = off; SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0";
+/// A role's own timeouts are lifted, because a query reads a whole table, and the session is idle while another
+/// database is read.
+const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; \
+    SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0";
 
 /// Connects and begins the transaction. A URL with a single server may name a standby.
 pub(in crate::store) async fn begin(settings: &PostgresSettings) -> Result<PgConnection, StoreError> {
     let mut conn = connect_to_primary(settings).await?;
-    sqlx::raw_sql(BEGIN).execute(&mut conn).await.map_err(read_error)?;
+    sqlx::raw_sql(AssertSqlSafe(with_result_settings(BEGIN))).execute(&mut conn).await.map_err(read_error)?;
     Ok(conn)
 }
 

@@ -6,17 +6,36 @@ use sqlx::postgres::PgConnectOptions;
 
 use crate::store::postgres::settings::PostgresSettings;
 
-/// The settings of every session. Sequential scans, hash joins and merge joins are disabled, because all lookups are by
-/// key. If they were enabled, a planner without statistics would read whole tables.
-const SESSION_SETTINGS: [(&str, &str); 9] = [
+/// The settings that can change the result of a statement. The database's owner can give each of them another default.
+/// The time zone, the date style and the encoding are not listed, because sqlx sends them when it connects.
+const RESULT_SETTINGS: [(&str, &str); 12] = [
+    ("search_path", "public"),
+    // A statement that row security would filter fails instead. A hidden staff record would lift a suspension.
+    ("row_security", "off"),
+    // A limit would make the index of players return a random part of their tables.
+    ("gin_fuzzy_search_limit", "0"),
+    // The planner would skip a table whose CHECK constraint contradicts the query, even if the constraint is false.
+    ("constraint_exclusion", "off"),
+    // A rejected command would end the session, and so have an unknown outcome.
+    ("exit_on_error", "off"),
+    // These decide how statements are parsed, and how values are printed.
+    ("array_nulls", "on"),
+    ("bytea_output", "hex"),
+    ("extra_float_digits", "2"),
+    ("intervalstyle", "postgres"),
+    ("quote_all_identifiers", "off"),
+    ("standard_conforming_strings", "on"),
+    ("transform_null_equals", "off"),
+];
+
+/// The other settings of every session. Sequential scans, hash joins and merge joins are disabled, because all lookups
+/// are by key. If they were enabled, a planner without statistics would read whole tables.
+const SESSION_SETTINGS: [(&str, &str); 7] = [
     ("default_transaction_isolation", "read committed"),
     // Makes acknowledged commands survive a crash, whatever the role's defaults are.
     ("synchronous_commit", "on"),
     // The dealer must receive warnings, because the server sends one if no standby has confirmed a commit.
     ("client_min_messages", "warning"),
-    ("search_path", "public"),
-    // A statement that row security would filter fails instead. A hidden staff record would lift a suspension.
-    ("row_security", "off"),
     ("enable_seqscan", "off"),
     ("enable_hashjoin", "off"),
     ("enable_mergejoin", "off"),
@@ -35,6 +54,10 @@ const KEEPALIVE_SETTINGS: [(&str, &str); 4] = [
 /// How many milliseconds a session may be idle in a transaction before the server ends it. This keeps a frozen dealer
 /// from holding its locks for long.
 const IDLE_TRANSACTION_MS: u16 = 1_000;
+
+/// The same limit for a slow read, which locks no rows and is not retried. It equals `tcp_user_timeout`, so that a late
+/// packet ends an audit only if the connection counts as dead anyway.
+const IDLE_SLOW_READ_MS: u16 = 45_000;
 
 /// The purpose of a session, which determines how its statements are planned.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -76,7 +99,12 @@ pub(super) fn with_session_settings(
         ("idle_in_transaction_session_timeout", IDLE_TRANSACTION_MS.to_string()),
     ];
     let plans = [("plan_cache_mode", workload.plan_cache_mode())];
-    options.options(SESSION_SETTINGS).options(KEEPALIVE_SETTINGS).options(timeouts).options(plans)
+    options
+        .options(SESSION_SETTINGS)
+        .options(RESULT_SETTINGS)
+        .options(KEEPALIVE_SETTINGS)
+        .options(timeouts)
+        .options(plans)
 }
 
 /// Returns the SQL that begins a transaction. Behind a pooler, it also applies the session settings.
@@ -89,8 +117,17 @@ pub(crate) fn begin_sql(settings: &PostgresSettings) -> String {
         "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = {timeout}; \
          SET LOCAL lock_timeout = {timeout}; SET LOCAL idle_in_transaction_session_timeout = {IDLE_TRANSACTION_MS}"
     );
-    let settings = SESSION_SETTINGS.iter().skip(1).map(|(name, value)| format!("; SET LOCAL {name} = {value}"));
-    std::iter::once(sql).chain(settings).collect()
+    with_result_settings(&with_local_settings(&sql, &SESSION_SETTINGS[1..]))
+}
+
+/// Extends the SQL that begins a transaction, so that no default of the database or the role can change its results.
+pub(crate) fn with_result_settings(begin: &str) -> String {
+    with_local_settings(begin, &RESULT_SETTINGS)
+}
+
+fn with_local_settings(begin: &str, settings: &[(&str, &str)]) -> String {
+    let statements = settings.iter().map(|(name, value)| format!("; SET LOCAL {name} = {value}"));
+    std::iter::once(begin.to_owned()).chain(statements).collect()
 }
 
 /// How often the server checks that the client is still connected. See [`disconnect_check_sql`].
@@ -107,10 +144,8 @@ pub(super) fn disconnect_check_sql(settings: &PostgresSettings) -> String {
     )
 }
 
-/// The settings for inspecting the schema. They keep the functions and operators in `public` out of the query, and make
-/// the server print names in one way, whatever the role's defaults are.
-pub(crate) const CATALOG_SETTINGS: &str =
-    "SET LOCAL search_path = pg_catalog, pg_temp; SET LOCAL quote_all_identifiers = off";
+/// The settings for inspecting the schema. They keep the functions and operators in `public` out of the query.
+pub(crate) const CATALOG_SETTINGS: &str = "SET LOCAL search_path = pg_catalog, pg_temp";
 
 /// The mode in which a read runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -140,6 +175,12 @@ impl ReadMode {
     /// Returns the SQL that begins the read's transaction, or `None` if the session settings are sufficient.
     pub fn begin_sql(self, settings: &PostgresSettings, checks_client: bool) -> Option<String> {
         let timeout = self.timeout(settings).as_millis();
+        let slow = || {
+            format!(
+                "SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}; \
+                 SET LOCAL idle_in_transaction_session_timeout = {IDLE_SLOW_READ_MS}"
+            )
+        };
         let mode_settings = match self {
             ReadMode::Normal if !settings.pooler => return None,
             ReadMode::Normal => String::new(),
@@ -152,12 +193,10 @@ impl ReadMode {
             ReadMode::Catalog => {
                 format!("{CATALOG_SETTINGS}; SET LOCAL idle_in_transaction_session_timeout = {timeout}")
             }
-            ReadMode::Slow => format!("SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}"),
+            ReadMode::Slow => slow(),
             ReadMode::Scan => format!(
-                "SET LOCAL statement_timeout = {timeout}; SET LOCAL lock_timeout = {timeout}; \
-                 SET LOCAL enable_seqscan = on; SET LOCAL enable_indexscan = off; SET LOCAL enable_sort = off; \
-                 SET LOCAL idle_in_transaction_session_timeout = {}",
-                settings.statement_timeout.as_millis()
+                "{}; SET LOCAL enable_seqscan = on; SET LOCAL enable_indexscan = off; SET LOCAL enable_sort = off",
+                slow()
             ),
         };
         let check = if checks_client && settings.pooler { disconnect_check_sql(settings) } else { String::new() };

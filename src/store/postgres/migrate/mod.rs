@@ -13,6 +13,7 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::error::{Failure, is_missing_privilege};
 use super::link::heartbeat::connect_to_primary;
+use super::link::options::with_result_settings;
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
@@ -31,12 +32,11 @@ static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| migrations::postgres_mi
 /// `DEALLOCATE ALL` removes prepared statements left by an earlier client of the session, whose names could clash with
 /// those of sqlx. The advisory lock excludes other migrations, and its key is "razz" in ASCII.
 ///
-/// The search path is set because the schema's functions expect the tables in `public`. With the default path, the
-/// tables would be created in a schema named after the role, if one exists. Row security must not hide the schema's
-/// version, or the rows that a migration changes.
-const BEGIN_STEP: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT \
-                     pg_advisory_xact_lock(1918990970); SET LOCAL search_path = public; \
-                     SET LOCAL row_security = off";
+/// A step also needs `with_result_settings`. With the default search path, the tables would be created in a schema
+/// named after the role, if one exists. Row security must not hide the schema's version, or the rows that a migration
+/// changes.
+const BEGIN_STEP: &str =
+    "BEGIN ISOLATION LEVEL READ COMMITTED; DEALLOCATE ALL; SELECT pg_advisory_xact_lock(1918990970)";
 
 /// How many times a migration tries to take its locks. The pause between attempts lets dealers catch up.
 const LOCK_ATTEMPTS: u32 = 30;
@@ -93,7 +93,8 @@ pub(crate) async fn upgrade_database_schema(
 /// Rejects a database in which a new installation cannot work. This changes nothing, and needs no privileges.
 pub(crate) async fn check_database_is_suitable(settings: &PostgresSettings) -> Result<(), StoreError> {
     let mut conn = connect_to_primary(settings).await?;
-    let mut transaction = conn.begin().await.map_err(migration_error)?;
+    let begin = conn.begin_with(AssertSqlSafe(with_result_settings("BEGIN")));
+    let mut transaction = begin.await.map_err(migration_error)?;
     let facts = DatabaseFacts::read(&mut transaction).await?;
     // A schema from before 0.1.0 would be mistaken for another application's. Without that table, or the right to read
     // it, this query fails.
@@ -126,8 +127,9 @@ async fn run_migration_with_retry(conn: &mut PgConnection, finish: bool) -> Resu
 /// Runs the next migration and commits it, so that its locks are released before the following one starts. A new
 /// database gets all migrations in one step.
 async fn run_next_migration(conn: &mut PgConnection, finish: bool) -> Result<UpgradeOutcome, StoreError> {
-    let begin = warn_if_slow("waiting for another `migrate` of this database", conn.begin_with(BEGIN_STEP));
-    let mut transaction = begin.await.map_err(migration_error)?;
+    let begin = conn.begin_with(AssertSqlSafe(with_result_settings(BEGIN_STEP)));
+    let mut transaction =
+        warn_if_slow("waiting for another `migrate` of this database", begin).await.map_err(migration_error)?;
     let schema = run_migrations(&mut transaction).await?;
 
     let known = migrations::newest_version(&MIGRATIONS);

@@ -23,6 +23,7 @@ mod populated_db;
 mod postgres;
 mod schema;
 mod service;
+mod slow_network;
 mod state;
 mod stops;
 mod stored_signature;
