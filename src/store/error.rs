@@ -79,7 +79,7 @@ const REJECTED_CHANGE: &str = "the change breaks a rule of the database, and was
 
 /// How the text of a `Corrupt` begins if it shows no damage: for a rejected change, another program's file, and sqlx's
 /// errors about the migrations of another build. They have no variants, because callers match on `StoreError`.
-const NOT_DAMAGE: [&str; 4] = [REJECTED_CHANGE, "it is not a database of", "it is a database of", "migration "];
+const NOT_DAMAGE: [&str; 3] = [REJECTED_CHANGE, "it is not a database of", "migration "];
 
 fn damage_prefix(why: &str) -> &'static str {
     if NOT_DAMAGE.iter().any(|start| why.starts_with(start)) { "" } else { "the stored data is damaged: " }

@@ -92,8 +92,9 @@ pub(crate) fn read_only_error(path: &Path) -> StoreError {
     ))
 }
 
-/// The text of the error for another program's file.
-pub(crate) const FOREIGN_FILE: &str = "it is not a database of this service";
+/// The text of the error for another program's file. The number is [`APPLICATION_ID`], which a dump leaves out.
+pub(crate) const FOREIGN_FILE: &str = "it is not a database of this service. If it was loaded from the `.dump` of one, \
+                                       run `PRAGMA application_id = 1382120058;` on it";
 
 /// Rejects a file that is not a complete database of this service, before SQLite can modify it.
 pub(super) fn validate_database_file(path: &Path) -> Result<(), StoreError> {
@@ -159,7 +160,7 @@ async fn inspect_schema(conn: &mut SqliteConnection) -> Result<(Schema, Migrator
         return Ok((Schema::Older, migrations::sqlite_migrator(&[])));
     }
     if id != APPLICATION_ID {
-        return Err(StoreError::Corrupt("it is a database of another program".to_owned()));
+        return Err(StoreError::Corrupt(FOREIGN_FILE.to_owned()));
     }
 
     let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(to_store_error)?;
