@@ -19,6 +19,10 @@ pub(crate) trait SchemaAudit: Send + Sync {
     /// warning in the log, and an empty list.
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError>;
 
+    /// Reads the whole database, and describes where its rows contradict a declaration that the planner takes on
+    /// trust. Do not reword these sentences, because acknowledgements match their text.
+    async fn find_false_declarations(&self) -> Result<Vec<String>, StoreError>;
+
     /// Reads the whole database, and describes the first places where an index or a page is inconsistent. Only SQLite
     /// does this, because the owner of its file can write any index.
     async fn check_integrity(&self) -> Result<Vec<String>, StoreError> {
@@ -30,8 +34,7 @@ pub(crate) trait SchemaAudit: Send + Sync {
 pub(crate) struct SchemaComparison {
     /// One sentence for each difference. Do not reword them, because acknowledgements match their text.
     pub differences: Vec<String>,
-    /// The unknown columns and triggers of a schema that is newer than this build. A later migration may have added
-    /// them.
+    /// The unknown objects of a schema that is newer than this build. A later migration may have added them.
     pub newer_objects: Vec<String>,
 }
 
@@ -80,6 +83,14 @@ pub(super) fn describe_unknown_trigger(table: &str, name: &str, code: &str) -> S
         "the trigger {name:?} of {table} runs code that comes from no migration (hash {}), and can change any row when \
          a dealer writes. Drop it, or restore its definition from docs/schema/",
         hash_definition(code)
+    )
+}
+
+pub(super) fn describe_unknown_declaration(table: &str, kind: &str, name: &str, definition: &str) -> String {
+    format!(
+        "the {kind} {name:?} of {table} has a definition that comes from no migration (hash {}), and can change which \
+         rows a query sees. Drop it, or restore its definition from docs/schema/",
+        hash_definition(definition)
     )
 }
 

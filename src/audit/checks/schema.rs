@@ -17,8 +17,8 @@ pub(crate) fn is_about_schema(text: &str) -> bool {
     text.strip_prefix("database: ").is_some_and(|what| what.starts_with(SCHEMA_DIFFERS))
 }
 
-/// Checks the schema, and in a full audit also the integrity of an SQLite file. Returns whether this audit or an
-/// earlier one has checked the schema.
+/// Checks the schema, and in a full audit also that the rows agree with it. Returns whether this audit or an earlier
+/// one has checked the schema.
 pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
     let at = FindingLocation::default();
     let was_checked = compare_schema(inputs, findings).await?;
@@ -35,6 +35,13 @@ pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Resul
             let what = format!("the file fails SQLite's integrity check: {damage:?}");
             findings.add(Finding::Record { at: at.clone(), what });
         }
+
+        let differences = warn_if_unusable(
+            findings,
+            "the rows were not compared with the schema",
+            schema.find_false_declarations().await,
+        )?;
+        report_differences(findings, differences.unwrap_or_default());
     }
     Ok(was_checked || was_checked_before)
 }
@@ -44,22 +51,9 @@ pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
     let Some(schema) = inputs.store.parts().schema else { return Ok(false) };
     let at = FindingLocation::default();
 
-    let comparison = match schema.compare_schema().await {
-        Err(StoreError::Unusable(why)) => {
-            findings.warn(WarningKind::SchemaNotChecked, &at, &format!("the schema was not checked: {why}"));
-            None
-        }
-        comparison => findings.report_if_corrupt(&at, comparison)?,
-    };
-    let Some(SchemaComparison { mut differences, newer_objects }) = comparison else { return Ok(false) };
-
-    if differences.len() > MAX_LISTED {
-        let unlisted = differences.split_off(MAX_LISTED).len();
-        differences.push(format!("further differences, which are not listed: {unlisted}"));
-    }
-    for difference in differences {
-        findings.add(Finding::Record { at: at.clone(), what: format!("{SCHEMA_DIFFERS}{difference}") });
-    }
+    let comparison = warn_if_unusable(findings, "the schema was not checked", schema.compare_schema().await)?;
+    let Some(SchemaComparison { differences, newer_objects }) = comparison else { return Ok(false) };
+    report_differences(findings, differences);
 
     if !newer_objects.is_empty() {
         let objects = format_list(newer_objects);
@@ -67,4 +61,28 @@ pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Res
         findings.warn(WarningKind::SchemaNotChecked, &at, &what);
     }
     Ok(true)
+}
+
+/// Returns the result of a read, or `None` after a warning that this login may not make it, or a finding about damage.
+fn warn_if_unusable<T>(
+    findings: &mut Findings,
+    warning: &str,
+    read: Result<T, StoreError>,
+) -> Result<Option<T>, StoreError> {
+    let at = FindingLocation::default();
+    if let Err(StoreError::Unusable(why)) = read {
+        findings.warn(WarningKind::SchemaNotChecked, &at, &format!("{warning}: {why}"));
+        return Ok(None);
+    }
+    findings.report_if_corrupt(&at, read)
+}
+
+fn report_differences(findings: &mut Findings, mut differences: Vec<String>) {
+    if differences.len() > MAX_LISTED {
+        let unlisted = differences.split_off(MAX_LISTED).len();
+        differences.push(format!("further differences, which are not listed: {unlisted}"));
+    }
+    for difference in differences {
+        findings.add(Finding::Record { at: FindingLocation::default(), what: format!("{SCHEMA_DIFFERS}{difference}") });
+    }
 }

@@ -331,6 +331,10 @@ impl SchemaAudit for PostgresStore {
         schema::compare_schema(&self.shares.lists).await
     }
 
+    async fn find_false_declarations(&self) -> Result<Vec<String>, StoreError> {
+        schema::scan::find_false_declarations(&self.shares.lists).await
+    }
+
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {
         match schema::read_missing_keys(&self.pool).await {
             Err(error) if is_missing_privilege(&error) => {

@@ -75,12 +75,12 @@ Checks that:
 - every buy-in and cash-out is recorded both at the table and in the wallet,
 - no chip was created, lost or moved to another currency,
 - every finished hand, table record and transfer is in the log exactly once, and the log contains nothing else,
-- with --database and --verifier-key, the stored checkpoint has no false signature,
+- with --verifier-key, or the keys of the service, the stored checkpoint has no false signature,
 - the reports of rake, results and sessions match the records,
 - the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
 - no hand was dealt well inside a stop of play, which is only a warning,
 - with the deck keys, every deck opens and matches its commitment, and no seed was used twice,
-- the schema has the expected tables, columns and unique keys, and hides no rows,
+- the schema has the expected tables, columns, keys and conditions, and the rows agree with it,
 - with --state, no staff record or stored time has changed, nothing was added to the books of an audited time, and the
   deck keys still open every deck that opened before.
 Each finding is printed on one line. The summary lists what was not checked. The database is not modified.

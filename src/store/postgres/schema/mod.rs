@@ -1,12 +1,14 @@
 //! Compares the catalogue with the schema that the migrations create.
 //!
-//! Only what can change the result of a read, or let a duplicate in, is compared. Extra indexes and tables, owners,
-//! tablespaces, storage options, defaults, CHECK constraints, foreign keys, missing triggers and grants are not.
-//! An index, a constraint or a trigger matters only if it calls a function of the owner's.
+//! Only what can change the result of a read, or let a duplicate in, is compared. Extra tables, extra indexes of
+//! plain columns, owners, tablespaces, storage options, defaults, foreign keys, grants, and missing triggers and CHECK
+//! constraints are not.
 
+mod declarations;
 mod expected;
 pub(super) mod keys;
 pub(super) mod row_security;
+pub(super) mod scan;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,6 +34,7 @@ pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison,
     compare_functions(pool, &mut comparison.differences).await?;
     find_trusted_functions(pool, &tables, &mut comparison.differences).await?;
     find_unknown_triggers(pool, &tables, &mut comparison).await?;
+    declarations::find_unknown_declarations(pool, &tables, &mut comparison).await?;
     Ok(comparison)
 }
 

@@ -1,7 +1,9 @@
 //! Compares the file's schema with a new database of the same version, which is built in memory.
 //!
 //! SQLite stores each table's definition as it was written. Comparing that text covers types, collations, conflict
-//! clauses and generated columns. Missing triggers, extra indexes and extra tables are not reported.
+//! clauses and generated columns. Missing triggers, extra tables and extra indexes of all rows are not reported.
+
+mod partial_indexes;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,6 +17,7 @@ use super::SqliteStore;
 use super::error::to_store_error;
 use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison, describe_unknown_trigger, hash_definition};
 use crate::store::{StoreError, migrations};
+use partial_indexes::PartialIndex;
 
 /// Names are compared in lower case, because SQLite ignores their case.
 const SELECT_OBJECTS: &str =
@@ -31,6 +34,7 @@ static EXPECTED: Mutex<BTreeMap<i64, Arc<Catalog>>> = Mutex::const_new(BTreeMap:
 struct Catalog {
     objects: Vec<Object>,
     keys: Vec<Key>,
+    partial_indexes: Vec<PartialIndex>,
 }
 
 struct Object {
@@ -52,7 +56,11 @@ struct Key {
 type KeyRow = (String, String, bool, String, Option<String>);
 
 impl Catalog {
-    fn from_rows(objects: Vec<(String, String, String, String)>, keys: Vec<KeyRow>) -> Catalog {
+    fn from_rows(
+        objects: Vec<(String, String, String, String)>,
+        keys: Vec<KeyRow>,
+        partial: Vec<(String, String, String)>,
+    ) -> Catalog {
         // A build from a checkout with CRLF has stored its definitions with CRLF.
         let object = |(name, kind, table, sql): (_, _, _, String)| Object {
             name,
@@ -67,7 +75,12 @@ impl Catalog {
             columns: columns.to_ascii_lowercase(),
             predicate: sql.as_deref().map(extract_predicate),
         };
-        Catalog { objects: objects.into_iter().map(object).collect(), keys: keys.into_iter().map(key).collect() }
+        let partial_index = |(table, name, definition)| PartialIndex { table, name, definition };
+        Catalog {
+            objects: objects.into_iter().map(object).collect(),
+            keys: keys.into_iter().map(key).collect(),
+            partial_indexes: partial.into_iter().map(partial_index).collect(),
+        }
     }
 
     /// Returns the service's tables. The table of migrations is left out, because its text depends on the version of
@@ -103,9 +116,10 @@ async fn expected_catalog(version: i64) -> Result<Arc<Catalog>, sqlx::Error> {
     migrations::sqlite_migrator(&[]).run_direct(Some(version), &mut conn, false).await?;
     let objects = query_as(SELECT_OBJECTS).fetch_all(&mut conn).await?;
     let keys = query_as(SELECT_KEYS).fetch_all(&mut conn).await?;
+    let partial = query_as(partial_indexes::SELECT).fetch_all(&mut conn).await?;
     conn.close().await?;
 
-    let catalog = Arc::new(Catalog::from_rows(objects, keys));
+    let catalog = Arc::new(Catalog::from_rows(objects, keys, partial));
     cache.insert(version, Arc::clone(&catalog));
     Ok(catalog)
 }
@@ -131,6 +145,14 @@ fn find_unknown_triggers(expected: &Catalog, found: &Catalog) -> Vec<String> {
     };
     let triggers = found.objects.iter().filter(|object| object.kind == "trigger").filter(is_unknown);
     triggers.map(|trigger| describe_unknown_trigger(&trigger.table, &trigger.name, &trigger.definition)).collect()
+}
+
+/// Describes the tables and views that take the place of a built-in table which the dealer or the audit reads.
+fn find_shadows(found: &Catalog) -> impl Iterator<Item = String> {
+    let is_built_in = |name: &str| ["dbstat", "json_each"].contains(&name) || name.starts_with("pragma_");
+    let shadows =
+        found.objects.iter().filter(move |it| ["table", "view"].contains(&&*it.kind) && is_built_in(&it.name));
+    shadows.map(|it| format!("the {} {:?} can replace a built-in one in queries. Drop or rename it", it.kind, it.name))
 }
 
 fn find_missing_keys(expected: &Catalog, found: &Catalog) -> Vec<MissingKey> {
@@ -170,11 +192,12 @@ impl SqliteStore {
             let version = self.read_schema_version().await?;
             let objects = self.read_list_page(query_as(SELECT_OBJECTS)).await?;
             let keys = self.read_list_page(query_as(SELECT_KEYS)).await?;
+            let partial = self.read_list_page(query_as(partial_indexes::SELECT)).await?;
 
             // A newer dealer may have started and migrated the file in the meantime.
             if self.read_schema_version().await? == version {
                 let expected = Box::pin(expected_catalog(version)).await.map_err(to_store_error)?;
-                return Ok((expected, Catalog::from_rows(objects, keys)));
+                return Ok((expected, Catalog::from_rows(objects, keys, partial)));
             }
         }
     }
@@ -195,12 +218,23 @@ impl SchemaAudit for SqliteStore {
         let mut comparison = SchemaComparison { differences, newer_objects: Vec::new() };
         comparison.add_missing_keys(find_missing_keys(&expected, &found));
         comparison.differences.extend(find_unknown_triggers(&expected, &found));
+        comparison.differences.extend(partial_indexes::find_unknown_conditions(&expected, &found));
+        comparison.differences.extend(find_shadows(&found));
+
+        // The encoding decides how text is sorted, and how it is cast to bytes. No other stored setting changes a result.
+        if self.read_list_page::<(String,)>(query_as("PRAGMA encoding")).await?.iter().any(|(name,)| name != "UTF-8") {
+            comparison.differences.push("the file's text is not in UTF-8. Load its dump into a new file".to_owned());
+        }
         Ok(comparison)
     }
 
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {
         let (expected, found) = self.read_catalogs().await?;
         Ok(find_missing_keys(&expected, &found))
+    }
+
+    async fn find_false_declarations(&self) -> Result<Vec<String>, StoreError> {
+        partial_indexes::find_extra_entries(self).await
     }
 
     async fn check_integrity(&self) -> Result<Vec<String>, StoreError> {

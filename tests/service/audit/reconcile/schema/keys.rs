@@ -93,7 +93,9 @@ async fn printed_sql_repairs_each_kind_of_lost_key(db: &TestDb) {
 
     for loss in if is_sqlite { SQLITE_LOSSES } else { POSTGRES_LOSSES } {
         db.tamper(loss).await;
-        let findings = schema_findings(&reconcile(&db.dealer_url(), &[]));
+        let mut findings = schema_findings(&reconcile(&db.dealer_url(), &[]));
+        // A partial index that has taken the key's place has a finding of its own.
+        findings.retain(|text| !text.starts_with("the index "));
         let repair = printed_repair(&try_to_serve(db));
         if !is_sqlite {
             assert_eq!(printed_repair(&run(&["migrate", "--database", &db.url()])), repair);

@@ -1,10 +1,12 @@
 //! Tests of the schema's shape. An audit must report each alteration that can change an answer, and nothing that an
 //! honest operator does. A dealer must not start without a unique key.
 
+pub mod false_declarations;
 mod keys;
 mod postgres;
 mod postgres_honest;
 mod row_security;
+mod settings;
 mod sqlite;
 
 use razz_dealer::store::Store;

@@ -66,7 +66,10 @@ const COLUMNS: &[Case] = &[
     ),
     (
         "CREATE DOMAIN public.int8 AS bigint; ALTER TABLE wallet_records ALTER amount TYPE public.int8",
-        &["the column wallet_records.amount is \"public.int8\" instead of \"bigint\""],
+        &[
+            "the column wallet_records.amount is \"public.int8\" instead of \"bigint\"",
+            "the CHECK constraint \"wallet_records_amount_check\" of wallet_records has a definition",
+        ],
     ),
     (
         "ALTER TABLE wallet_records ALTER request_id TYPE text COLLATE \"POSIX\"",
@@ -111,6 +114,12 @@ const FUNCTIONS: &[Case] = &[
          CREATE FUNCTION lower(word[]) RETURNS text RETURN ''",
         &["the function \"public.div(numeric,integer,public.citext)\"", "the function \"public.lower(public.word[])\""],
     ),
+    // These have the arguments of a built-in function, but also accept others.
+    (
+        "CREATE FUNCTION div(numeric, numeric = 1) RETURNS numeric RETURN 0; \
+         CREATE FUNCTION to_tsvector(regconfig, VARIADIC text[]) RETURNS text RETURN ''",
+        &["the function \"public.div(numeric,numeric)\"", "the function \"public.to_tsvector(regconfig,text[])\""],
+    ),
     // With these operators, the catalogue would seem to have no functions in `public`, and no children.
     (
         "CREATE FUNCTION never(oid, regnamespace) RETURNS boolean RETURN false; \
@@ -136,13 +145,16 @@ const FUNCTIONS: &[Case] = &[
         "CREATE FUNCTION keep(amount bigint) RETURNS boolean IMMUTABLE RETURN amount < 0; \
          CREATE INDEX ON wallet_records (stored_at) WHERE keep(amount); \
          CREATE OR REPLACE FUNCTION keep(amount bigint) RETURNS boolean IMMUTABLE RETURN true",
-        &["an index or a CHECK constraint of wallet_records calls \"public.keep(bigint)\""],
+        &[
+            "an index or a CHECK constraint of wallet_records calls \"public.keep(bigint)\"",
+            "the index \"wallet_records_stored_at_idx\" of wallet_records has a definition",
+        ],
     ),
     (
         "CREATE FUNCTION fits(bigint, bigint) RETURNS boolean IMMUTABLE RETURN true; \
          CREATE OPERATOR <?> (leftarg = bigint, rightarg = bigint, function = fits); \
-         DO $$ BEGIN EXECUTE (SELECT format('ALTER TABLE %s ADD CHECK (won <?> rake)', min(inhrelid)::regclass) \
-             FROM pg_inherits WHERE inhparent = 'hand_players'::regclass); END $$",
+         DO $$ BEGIN EXECUTE (SELECT format('ALTER TABLE %s ADD CHECK (won <?> rake) NOT VALID', \
+             min(inhrelid)::regclass) FROM pg_inherits WHERE inhparent = 'hand_players'::regclass); END $$",
         &["an index or a CHECK constraint of hand_players calls \"public.fits(bigint,bigint)\""],
     ),
     ("DROP FUNCTION razz_first_id", &["the function razz_first_id is missing"]),
@@ -155,7 +167,7 @@ const SINCE_POSTGRES_18: &[Case] = &[(
     &["the column wallet_records.amount can hold NULL"],
 )];
 
-async fn check_cases(cases: &[Case]) {
+pub(super) async fn check_cases(cases: &[Case]) {
     let database = create_played_database().await;
     for (change, expected) in cases {
         let copy = database.copy().await;

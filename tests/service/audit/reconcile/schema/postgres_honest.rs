@@ -17,8 +17,14 @@ use super::{assert_passes, assert_schema_findings, create_played_database, recon
 
 /// The superuser runs these one after the other, on the same database.
 const HONEST_CHANGES: &[&str] = &[
-    "CREATE INDEX ON wallet_records (amount); CREATE INDEX ON hands (number) WHERE number > 1; \
-     CREATE UNIQUE INDEX ON wallets (lower(player)); CREATE INDEX invalid ON ONLY hand_players (won)",
+    "CREATE INDEX ON wallet_records (amount); CREATE INDEX ON hands (number); \
+     CREATE INDEX invalid ON ONLY hand_players (won)",
+    "ALTER TABLE tables VALIDATE CONSTRAINT currency_name, VALIDATE CONSTRAINT seats_name_no_currency; \
+     ALTER TABLE wallets ADD CHECK (balance < 1e9) NOT VALID; CREATE STATISTICS rich ON (balance / 100) FROM wallets",
+    "CREATE TABLE other_hands PARTITION OF hands DEFAULT",
+    // Rooms define these before Postgres has them.
+    "CREATE FUNCTION uuidv7(timestamptz = now()) RETURNS uuid RETURN gen_random_uuid(); \
+     CREATE FUNCTION gcd(integer, integer) RETURNS integer RETURN 0",
     "REINDEX TABLE CONCURRENTLY wallet_records",
     "REINDEX TABLE CONCURRENTLY hands",
     "ALTER INDEX wallet_requests RENAME TO payments; ALTER TABLE hands RENAME CONSTRAINT hands_pkey TO hand_ids",
@@ -31,7 +37,7 @@ const HONEST_CHANGES: &[&str] = &[
     "ALTER TABLE wallets SET (fillfactor = 90), ADD mistake text; ALTER TABLE wallets DROP mistake",
     "CREATE EXTENSION pgcrypto; CREATE EXTENSION citext; CREATE EXTENSION pg_trgm; CREATE EXTENSION hstore; \
      CREATE EXTENSION btree_gist; CREATE EXTENSION pg_stat_statements",
-    "CREATE INDEX ON wallets USING gin (player gin_trgm_ops); CREATE INDEX ON wallets (digest(player, 'sha256'))",
+    "CREATE INDEX ON wallets USING gin (player gin_trgm_ops)",
     "VACUUM FULL",
     "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET quote_all_identifiers = on', current_database()); END $$",
 ];
@@ -46,6 +52,24 @@ async fn maintenance_causes_no_finding() {
 
         assert_passes(&reconcile(&database.dealer_url(), &[]), change);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn months_that_were_detached_concurrently_and_attached_again_cause_no_finding() {
+    let database = create_played_database().await;
+    let mut conn = PgConnection::connect(&database.owner_url()).await.expect("the server");
+    let sql = "SELECT inhparent::regclass::text, relname::text, pg_get_expr(relpartbound, oid) \
+               FROM pg_inherits JOIN pg_class ON oid = inhrelid WHERE relkind = 'r'";
+    let months: Vec<(String, String, String)> = sqlx::query_as(sql).fetch_all(&mut conn).await.expect("the months");
+
+    for (table, month, bounds) in &months {
+        run(&database.owner_url(), &format!("ALTER TABLE {table} DETACH PARTITION {month} CONCURRENTLY")).await;
+        run(&database.owner_url(), &format!("ALTER TABLE {table} ATTACH PARTITION {month} {bounds}")).await;
+    }
+
+    assert!(!months.is_empty());
+    assert_passes(&reconcile(&database.dealer_url(), &[]), "DETACH CONCURRENTLY");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -153,9 +177,9 @@ async fn locked_table_does_not_let_a_dealer_start_without_a_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn unknown_column_of_a_newer_schema_is_only_a_warning() {
+async fn unknown_objects_of_a_newer_schema_are_only_a_warning() {
     let database = create_played_database().await;
-    let migration = "ALTER TABLE tables ADD mood text; \
+    let migration = "ALTER TABLE tables ADD mood text; CREATE INDEX moody ON tables (id) WHERE mood <> ''; \
                      INSERT INTO _sqlx_migrations (version, description, success, checksum, execution_time) \
                          SELECT max(version) + 1, 'next', true, '', 0 FROM _sqlx_migrations";
     run(&database.owner_url(), migration).await;
@@ -164,6 +188,7 @@ async fn unknown_column_of_a_newer_schema_is_only_a_warning() {
 
     assert_eq!(output.code, Some(0), "{}{}", output.out, output.err);
     assert!(output.out.contains("these were not checked: the column \"mood\" of tables"), "{}", output.out);
+    assert!(output.out.contains("the index \"moody\" of tables"), "{}", output.out);
 }
 
 #[tokio::test(flavor = "multi_thread")]

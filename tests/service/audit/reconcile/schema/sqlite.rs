@@ -27,7 +27,14 @@ const ALTERATIONS: &[Case] = &[
         &["the trigger \"more\" of report_cursor runs code that comes from no migration"],
     ),
     // A file that claims an older version must have that version's tables.
-    ("DELETE FROM _sqlx_migrations WHERE version > 21", &["the table tournament_clocks has another definition"]),
+    (
+        "DELETE FROM _sqlx_migrations WHERE version > 21",
+        &[
+            "the table tournament_clocks has another definition",
+            "the index \"active_or_stopped_clocks\"",
+            "the index \"payments_by_time\"",
+        ],
+    ),
 ];
 
 /// Each case has a part of the definition of `wallet_records`, and its replacement.
@@ -40,8 +47,8 @@ const REDEFINITIONS: [(&str, &str); 5] = [
 ];
 
 const HONEST_CHANGES: [&str; 5] = [
-    "CREATE INDEX extra ON wallet_records (amount); CREATE INDEX partial ON hands (number) WHERE number > 1; \
-     CREATE UNIQUE INDEX expression ON wallets (lower(player))",
+    "CREATE INDEX extra ON wallet_records (amount); CREATE UNIQUE INDEX expression ON wallets (lower(player)); \
+     CREATE INDEX partial ON wallet_records (amount) WHERE seat IS NULL",
     "CREATE TABLE notes (id INTEGER PRIMARY KEY AUTOINCREMENT); CREATE VIEW rich AS SELECT * FROM wallets",
     "ANALYZE",
     "REINDEX",
@@ -58,15 +65,44 @@ fn redefine(name: &str, old: &str, new: &str) -> String {
     format!("PRAGMA writable_schema = ON; {edit}; PRAGMA writable_schema = RESET")
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn altered_tables_are_reported() {
+pub(super) async fn check_alterations(cases: &[Case]) {
     let played = PlayedDb::new().await;
 
-    for (change, expected) in ALTERATIONS {
+    for (change, expected) in cases {
         let path = played.damaged_copy(change).await;
 
         assert_schema_findings(&audit(&path, &[]), expected, change);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn altered_tables_are_reported() {
+    check_alterations(ALTERATIONS).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn printed_pragma_repairs_a_file_that_was_loaded_from_a_dump() {
+    let played = PlayedDb::new().await;
+    let path = played.damaged_copy("PRAGMA application_id = 0").await;
+
+    let refusal = audit(&path, &[]);
+    tamper(&path, refusal.err.rsplit('`').nth(1).expect("a statement")).await;
+
+    assert_eq!(refusal.code, Some(2), "{}", refusal.err);
+    assert_passes(&audit(&path, &[]), &refusal.err);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_in_utf16_is_reported() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("wide.db");
+    let options = SqliteConnectOptions::new().filename(&path).create_if_missing(true).pragma("encoding", "'UTF-16le'");
+    let mut conn = options.connect().await.expect("open");
+    let migrator = Migrator::new(support::root().join("migrations/sqlite")).await.expect("the migrations");
+    migrator.run_direct(None, &mut conn, false).await.expect("migrated");
+    conn.close().await.expect("closed");
+
+    assert_schema_findings(&audit(&path, &[]), &["the file's text is not in UTF-8"], "UTF-16");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,9 +119,10 @@ async fn redefined_table_is_reported() {
 #[tokio::test(flavor = "multi_thread")]
 async fn false_index_is_reported_by_a_full_audit() {
     let played = PlayedDb::new().await;
-    // The index holds no rows, but claims to hold all deposits.
+    // The index holds no rows, but claims to hold all payments.
     let create = "CREATE INDEX deposits ON wallet_records (stored_at, amount) WHERE amount > 1e15";
-    let path = played.damaged_copy(&format!("{create}; {}", redefine("deposits", "1e15", "0"))).await;
+    let path =
+        played.damaged_copy(&format!("{create}; {}", redefine("deposits", "amount > 1e15", "seat IS NULL"))).await;
 
     let full = audit(&path, &[]);
     let one_table = audit(&path, &["--table", &TABLE.to_string()]);

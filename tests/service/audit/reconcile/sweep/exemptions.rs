@@ -1,7 +1,4 @@
 //! The alterations that may change an answer although the audit passes. The manual states each of them.
-//!
-//! Two more need no entry, because the sweep never makes them: a change that is undone before the audit, and a
-//! redefined view.
 
 use super::alteration::{Alteration, COPY, DELETE, RowChange};
 use super::answers::START;

@@ -1,5 +1,5 @@
-//! Tests promise 5 as a property: if a full audit passes, no answer of the API, the reports or the views has changed
-//! about what its state file had already seen.
+//! Looks for gaps in the audit with a property: if a full audit passes, no answer of the API, the reports or the views
+//! has changed about what its state file had already seen.
 //!
 //! The owner of the database makes one alteration at a time. Only if the audit passes does a dealer start, and its
 //! answers must then be those of the unaltered room, unless `exemptions` says why not.

@@ -1,5 +1,6 @@
 //! The alterations that no rule for single rows produces: changes of many rows at once, and of the schema.
 
+use super::super::schema::false_declarations;
 use super::alteration::{Alteration, drop_postgres_index_sql};
 use super::database::Owner;
 use super::room::{DAY, Room};
@@ -61,6 +62,17 @@ const ON_POSTGRES: &[&str] = &[
     "REVOKE SELECT ON report_rake FROM razz_dealer",
     "SELECT setval('hand_ends', 1)",
     "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET timezone = ''Asia/Kathmandu''', current_database()); END $$",
+    // This turns over every switch that an owner may set, except the one that makes the room refuse all commands.
+    "DO $$ DECLARE change text; BEGIN \
+         FOR change IN \
+             SELECT format('%s = %s', name, setting = 'off') FROM pg_settings \
+             WHERE context = 'user' AND vartype = 'bool' AND name !~ 'transaction_|^debug_|^trace_' \
+             UNION ALL SELECT unnest(ARRAY[ \
+                 'gin_fuzzy_search_limit = 1', 'constraint_exclusion = on', 'bytea_output = escape', \
+                 'extra_float_digits = -15', 'datestyle = german', 'intervalstyle = sql_standard', \
+                 'client_encoding = sjis', 'backslash_quote = off', 'search_path = pg_temp']) \
+         LOOP EXECUTE format('ALTER DATABASE %I SET %s', current_database(), change); END LOOP; \
+     END $$",
 ];
 
 const ON_SQLITE: &[&str] = &[
@@ -80,7 +92,12 @@ const ON_SQLITE: &[&str] = &[
 ];
 
 pub async fn named_alterations(owner: &mut Owner, room: &Room) -> Vec<Alteration> {
-    let scripts = ON_BOTH_STORES.iter().chain(if owner.is_postgres() { ON_POSTGRES } else { ON_SQLITE });
+    let (own, declarations) = if owner.is_postgres() {
+        (ON_POSTGRES, false_declarations::ON_POSTGRES)
+    } else {
+        (ON_SQLITE, false_declarations::ON_SQLITE)
+    };
+    let scripts = ON_BOTH_STORES.iter().chain(own).chain(declarations.iter().map(|(sql, _)| sql));
     let (hand, month) = (owner.id_sql(&room.hands[0].1), owner.duration_sql(30 * DAY));
     let expand =
         |sql: &&str| sql.replace(":HAND", &hand).replace(":MONTH", &month).replace(":SEAT", DEPOSITS_WITH_A_SEAT);
