@@ -33,8 +33,10 @@ class Guest:
         tree = self.image / "tree"
         libraries = tree / "usr/lib/x86_64-linux-gnu"
         now = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + self.clock_offset + 1))
-        # With its default pool of threads, qemu 7.2 can stop completing the guest's writes.
-        options = f"""-accel tcg -cpu Westmere,+rdrand -m 2048 -nic none -nodefaults -display none -no-reboot
+        # With its default pool of threads, qemu 7.2 can stop completing the guest's writes. It also leaves out
+        # the guest's memory barriers unless a second processor is possible, and a disk request can then get lost.
+        options = f"""-accel tcg -smp 1,maxcpus=2 -cpu Westmere,+rdrand -m 2048
+            -nic none -nodefaults -display none -no-reboot
             -drive file=disk.raw,format=raw,aio=io_uring,if=none,id=root -device nvme,drive=root,serial=root
             -drive file=files.raw,format=raw,if=virtio,readonly=on -rtc base={now}
             -serial file:console.log -serial unix:agent.sock,server=on,wait=off
