@@ -1,5 +1,5 @@
--- Reads the pages from $1 to before $2 of a table, or of each of its partitions. Returns the name of each, the number of
--- its rows with a forbidden NULL, and whether it has a hand outside its bounds. This is a template for `format!`.
+-- Reads the pages from $1 to before $2 of a table, or of each of its partitions. Returns the name of each, the number
+-- of its rows with a forbidden NULL, and whether it has a hand outside its bounds. This is a template for `format!`.
 --
 -- The planner can answer `IS NULL` or a condition on the hand from the declarations, so this query has neither. The
 -- bounds are read in the same statement, because a month can be replaced by its copy at any time.

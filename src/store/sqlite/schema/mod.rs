@@ -221,7 +221,8 @@ impl SchemaAudit for SqliteStore {
         comparison.differences.extend(partial_indexes::find_unknown_conditions(&expected, &found));
         comparison.differences.extend(find_shadows(&found));
 
-        // The encoding decides how text is sorted, and how it is cast to bytes. No other stored setting changes a result.
+        // The encoding decides how text is sorted, and how it is cast to bytes. No other stored setting changes
+        // a result.
         if self.read_list_page::<(String,)>(query_as("PRAGMA encoding")).await?.iter().any(|(name,)| name != "UTF-8") {
             comparison.differences.push("the file's text is not in UTF-8. Load its dump into a new file".to_owned());
         }

@@ -1,5 +1,5 @@
-//! Checks the partial indexes. `integrity_check` finds a row that such an index lacks, but not an entry that has no row.
-//! A query that reads only the index would count that entry.
+//! Checks the partial indexes. `integrity_check` finds a row that such an index lacks, but not an entry that has no
+//! row. A query that reads only the index would count that entry.
 
 use sqlx::{AssertSqlSafe, query_as};
 

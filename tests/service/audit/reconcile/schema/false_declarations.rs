@@ -128,7 +128,8 @@ pub const ON_POSTGRES: &[Case] = &[
     // Only one month's copy of the constraint is validated.
     (
         with_changing_constant!(
-            "ALTER TABLE hands ADD CONSTRAINT none CHECK (number < 0 OR length(to_tsvector('words', 'x')) = 1) NOT VALID; \
+            "ALTER TABLE hands ADD CONSTRAINT none CHECK (number < 0 OR length(to_tsvector('words', 'x')) = 1) \
+                 NOT VALID; \
              DO $$ BEGIN EXECUTE (SELECT format('ALTER TABLE %s VALIDATE CONSTRAINT none', min(inhrelid)::regclass) \
                  FROM pg_inherits WHERE inhparent = 'hands'::regclass); END $$"
         ),
