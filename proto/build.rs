@@ -14,25 +14,6 @@ const SANDBOX: &str = "sandbox_service.proto";
 /// The page of the manual that has the examples for the crate's front page.
 const EMBEDDING_PAGE: &str = "docs/api/embed.md";
 
-/// Unary calls that were added to a released service.
-const ADDED_CALLS: &[&str] = &[
-    "list_deck_openings",
-    "get_hand_records",
-    "list_wallets",
-    "pledge_cut",
-    "cut",
-    "list_results",
-    "list_quick_losses",
-    "list_table_changes",
-    "stop_play",
-    "resume_play",
-    "get_period_books",
-    "get_statement",
-    "list_payments",
-    "seize_chips",
-    "list_balances",
-];
-
 fn main() -> Result<(), Box<dyn Error>> {
     // Not all of proto/: the client libraries are there too.
     println!("cargo:rerun-if-changed=proto/razz");
@@ -56,13 +37,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         let part = names.iter().filter(|name| (*name == SANDBOX) == is_sandbox).map(|name| Path::new(API).join(name));
         std::fs::write(out.join(file), compiler(part)?.encode_file_descriptor_set())?;
     }
-    // These were released with both traits, which prost does not derive for a message with a list of messages.
-    tonic_prost_build::configure()
-        .type_attribute(".razz.dealer.v1.GameEvent", "#[derive(Eq, Hash)]")
-        .type_attribute(".razz.dealer.v1.SuspendPlayerResponse", "#[derive(Eq, Hash)]")
-        .type_attribute(".razz.dealer.v1.ReinstatePlayerResponse", "#[derive(Eq, Hash)]")
-        .compile_fds(api.file_descriptor_set())?;
-    add_default_methods(&out.join("razz.dealer.v1.rs"))?;
+    tonic_prost_build::configure().compile_fds(api.file_descriptor_set())?;
     let records = compiler([PathBuf::from("razz/record/v1/record.proto")])?;
     // For the test that changes every field of every record.
     std::fs::write(out.join("record_descriptor.bin"), records.encode_file_descriptor_set())?;
@@ -90,19 +65,6 @@ fn enlarge_windows_stack() -> Result<(), Box<dyn Error>> {
         println!("cargo:rustc-link-arg-bins={option}{}", 8 << 20);
     }
     Ok(())
-}
-
-/// Lets the server traits refuse the [`ADDED_CALLS`] by default, so that an implementation of a released trait still
-/// compiles. tonic can do that only for all methods, and then changes the types of streams.
-fn add_default_methods(generated: &Path) -> Result<(), Box<dyn Error>> {
-    let mut code = std::fs::read_to_string(generated)?;
-    for call in ADDED_CALLS {
-        // The client's method begins with `pub`.
-        let start = code.find(&format!("  async fn {call}(")).ok_or_else(|| format!("no server has {call}"))?;
-        let end = start + code[start..].find(';').ok_or("a method without an end")?;
-        code.replace_range(end..=end, r#" { Err(tonic::Status::unimplemented("")) }"#);
-    }
-    Ok(std::fs::write(generated, code)?)
 }
 
 /// Whether this is the name of a proto: `lower_snake_case.proto`. Editors and file managers leave other files behind,

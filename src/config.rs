@@ -315,7 +315,3 @@ fn parse_optional_address(text: &str) -> Result<Option<SocketAddr>, &'static str
 pub(crate) fn parse_listen_address(text: &str) -> Result<SocketAddr, &'static str> {
     text.parse().map_err(|_| "expected an IP address and a port, such as 127.0.0.1:50051")
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{ConfigFileError as FileMistake, DatabaseUrlError as NoDatabase};

@@ -131,7 +131,3 @@ impl Caller {
         self.roles.contains(&role)
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{InvalidCaller as NotACaller, TokenRejection as Unverified};

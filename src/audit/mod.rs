@@ -184,10 +184,3 @@ pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<IntactTab
         None => Ok(IntactTable { records: progress.records, hands: progress.hands, hash }),
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{
-    AuditResult as Reconciled, FindingLocation as Place, IntactTable as Whole, UnfinishedAudit as Unfinished,
-    VerifyTableError as NotWhole,
-};

@@ -276,7 +276,3 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
 
     Ok(if output::OUTPUT_FAILED.load(Ordering::Relaxed) { UNAVAILABLE } else { code })
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::format_error_chain as in_words;

@@ -171,7 +171,3 @@ impl From<Status> for CallError {
         }
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{FailedCall as Failed, SuccessfulCall as Done, error_info_value as fact, status_message as answer_in};

@@ -211,11 +211,3 @@ impl Dealer {
         self.state.permits.try_acquire_reconciliation()
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{
-    HandResponse as HandAnswer, LimitKind as Crowd, LobbyCursor as Place, PendingStep as Waits,
-    SettlementRound as Round, TableCursor as TablePlace, TableResponse as TableAnswer, WalletResponse as WalletAnswer,
-    run_to_completion as to_the_end,
-};

@@ -56,10 +56,3 @@ pub(crate) use values::time::Now;
 pub use values::time::{Clock, Micros, TimeUsed};
 pub use view::viewer::{CardVisibility, Viewer};
 pub use view::{SeatView, Standing, Status, View};
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{
-    CardVisibility as Sight, DecideError as Refused, InvalidEvent as Impossible, RecordedDeck as DeckBond,
-    ShowdownStatus as Showing,
-};

@@ -24,7 +24,3 @@ pub use handover::{CardSecret, HandoverError, check_card_key, hand_over, take_ov
 pub use order::{SEED_BYTES, Seed, bounded, order};
 pub use seal::{KEY_BYTES, KeyId, NONCE_BYTES, SealError, SealingKey, SealingKeys, open, seal, sealed_with};
 pub use secret::{DeckSecret, SaltedDeck};
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::check_card_key as usable;

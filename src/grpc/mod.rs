@@ -34,7 +34,3 @@ pub(crate) use server::{Server, serve_calls};
 pub(crate) use services::{Call, InProcessApi, StaffClient};
 pub(crate) use site::PageServer;
 pub use status::DOMAIN;
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::export_header as head_of_format;

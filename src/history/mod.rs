@@ -18,10 +18,3 @@ pub use story::{AutoActionReason, CardDealt, GameEvent, GameEventKind, PotPart, 
 pub(crate) use table::Events;
 pub use table::table_game_event;
 pub(crate) use times::rfc3339;
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{
-    AutoActionReason as Missing, GameEventKind as What, hand_game_events as of_hand, replay_with_events as of_records,
-    table_game_event as of_table,
-};

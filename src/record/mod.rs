@@ -247,7 +247,3 @@ impl fmt::Display for Actor<'_> {
         }
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{ChainedRecord as Sealed, InvalidRecordField as Fault};

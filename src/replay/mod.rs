@@ -68,7 +68,3 @@ fn check_chain(sealed: &ChainedRecord, stream: &Stream, tip: Tip) -> Result<(), 
     }
     Ok(())
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::InvalidRecord as Wrong;

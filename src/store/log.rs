@@ -4,9 +4,7 @@ use std::ops::Range;
 
 use async_trait::async_trait;
 
-use super::reports::ReportStore;
-use super::webhooks::WebhookStore;
-use super::{Epoch, LogAudit, StoreError};
+use super::{Epoch, StoreError};
 use crate::evidence::{Head, Subject, Subtree, TreeHash};
 use crate::record::{ChainedRecord, Hash, Micros};
 
@@ -95,21 +93,6 @@ pub trait LogStore: Send + Sync {
     /// Loads the table or wallet record of each subject. The result has `None` where the record is missing or the
     /// subject is a hand.
     async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
-
-    /// Legacy accessor for [`super::Parts::log_audit`].
-    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
-        None
-    }
-
-    /// Legacy accessor for [`super::Parts::reports`].
-    fn reports(&self) -> Option<&dyn ReportStore> {
-        None
-    }
-
-    /// Legacy accessor for [`super::Parts::webhooks`].
-    fn webhooks(&self) -> Option<&dyn WebhookStore> {
-        None
-    }
 }
 
 /// The columns of the log's state: size, root, checkpoint, leaf count, whether leaves are queued, and epoch.

@@ -300,23 +300,9 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         None
     }
 
-    /// Returns the store's optional parts. The default supports stores that implement only the legacy accessors.
+    /// Returns the store's other parts. It has no default, because a store that forgot it would ignore revocations.
     #[doc(hidden)]
-    fn parts(&self) -> Parts<'_> {
-        Parts {
-            log_audit: self.log().and_then(LogStore::as_log_audit),
-            reports: self.log().and_then(LogStore::reports),
-            webhooks: self.log().and_then(LogStore::webhooks),
-            wallet_lists: self.wallet_lists(),
-            ..Parts::default()
-        }
-    }
-
-    /// Legacy accessor for [`Parts::wallet_lists`].
-    #[doc(hidden)]
-    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        None
-    }
+    fn parts(&self) -> Parts<'_>;
 
     /// Runs periodic maintenance, such as creating next month's partitions.
     async fn maintain(&self) -> Result<(), StoreError> {
@@ -326,7 +312,3 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Finishes the commits in progress and closes all connections. Later calls fail with `Unreachable`.
     async fn close(&self);
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::{HandWithRecords as RecordsOf, OpenHandTotals as InPlay, Orphan as Stray, TransferScope as TransfersOf};

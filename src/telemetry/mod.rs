@@ -198,7 +198,3 @@ impl Telemetry {
         }
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::ConnectionFault as Fault;

@@ -14,13 +14,9 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(20);
 async fn faulty_store_delegates_to_its_inner_store() {
     let db = TestDb::postgres().await;
     let store = FaultyStore::new(db.store().await, Fault::Block, 0);
-    let log = store.log().expect("the signed log");
+    assert!(store.log().is_some());
     let parts = store.parts();
     assert!(parts.log_audit.and(parts.reports).and(parts.webhooks).and(parts.wallet_lists).is_some());
-    assert!(
-        log.as_log_audit().and(log.reports()).and(log.webhooks()).and(store.wallet_lists()).is_some(),
-        "older accessors"
-    );
     let (epoch, _) = store.wallet(&player(1)).await.expect("a wallet");
     store.confirm(epoch).await.expect("durable");
     store.close().await;

@@ -14,7 +14,7 @@ use razz_dealer::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
     ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
     SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
-    Total, TransferQuery, WalletLists,
+    Total, TransferQuery,
 };
 use tokio::sync::oneshot;
 
@@ -250,10 +250,6 @@ impl Store for SimulatedStore {
         parts.catch_up = Some(self);
         parts.heartbeat = Some(self);
         parts
-    }
-
-    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        self.store.wallet_lists()
     }
 
     async fn maintain(&self) -> Result<(), StoreError> {

@@ -14,7 +14,7 @@ use razz_dealer::store::{
     AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords,
     ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, Row,
     SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
-    StoredWallet, Total, TransferQuery, WalletLists,
+    StoredWallet, Total, TransferQuery,
 };
 use razz_dealer::world::World;
 use tokio::sync::Notify;
@@ -299,10 +299,6 @@ impl Store for FaultyStore {
         let mut parts = self.store.parts();
         parts.catch_up = parts.catch_up.and(Some(self));
         parts
-    }
-
-    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        self.store.wallet_lists()
     }
 
     async fn maintain(&self) -> Result<(), StoreError> {

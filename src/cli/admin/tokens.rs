@@ -162,7 +162,3 @@ impl IssueTokenArgs {
         )?)
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::IssueTokenArgs as Issue;

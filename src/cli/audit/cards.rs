@@ -109,7 +109,3 @@ fn open_cards(open: &OpenCardsArgs) -> anyhow::Result<u8> {
         }
     }
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::OpenCardsArgs as Open;

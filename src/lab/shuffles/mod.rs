@@ -37,7 +37,3 @@ pub fn numbered_seed(run: u64, hand: u64) -> Seed {
     bytes[8..16].copy_from_slice(&hand.to_be_bytes());
     Seed::new(bytes)
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::NullDistribution as Law;

@@ -25,7 +25,7 @@ use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
     ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
     SeenTable, Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total,
-    TransferQuery, WalletLists,
+    TransferQuery,
 };
 
 /// How many months ahead partitions are created.
@@ -196,10 +196,6 @@ impl Store for PostgresStore {
 
     fn parts(&self) -> Parts<'_> {
         Parts { catch_up: Some(self), heartbeat: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
-    }
-
-    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        self.parts().wallet_lists
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

@@ -12,9 +12,7 @@ use super::error::to_store_error;
 use super::rows::EPOCH;
 use crate::evidence::{Subject, Subtree};
 use crate::store::log::{decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
-use crate::store::reports::ReportStore;
-use crate::store::webhooks::WebhookStore;
-use crate::store::{HeadUpdate, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
+use crate::store::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
 impl LogStore for SqliteStore {
@@ -72,18 +70,6 @@ impl LogStore for SqliteStore {
             subjects.len(),
             self.read_list_page(query_as(include_str!("log_records.sql")).bind(requested)).await?,
         )
-    }
-
-    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
-        self.parts().log_audit
-    }
-
-    fn reports(&self) -> Option<&dyn ReportStore> {
-        self.parts().reports
-    }
-
-    fn webhooks(&self) -> Option<&dyn WebhookStore> {
-        self.parts().webhooks
     }
 }
 

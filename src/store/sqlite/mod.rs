@@ -47,7 +47,7 @@ use tokio::sync::{Mutex, mpsc};
 use super::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
 use super::{
     Commit, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row,
-    SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery, WalletLists,
+    SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
@@ -340,10 +340,6 @@ impl Store for SqliteStore {
 
     fn parts(&self) -> Parts<'_> {
         Parts::for_sql_store(self)
-    }
-
-    fn wallet_lists(&self) -> Option<&dyn WalletLists> {
-        self.parts().wallet_lists
     }
 
     fn log(&self) -> Option<&dyn LogStore> {

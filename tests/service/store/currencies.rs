@@ -24,7 +24,7 @@ async fn deposit(store: &dyn Store, wallet: &PlayerId, request: &str, amount: i6
 }
 
 async fn list_wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) -> Vec<StoredWallet> {
-    let lists = store.wallet_lists().expect("lists");
+    let lists = store.parts().wallet_lists.expect("lists");
     let key = |wallet: &StoredWallet| wallet.player.clone();
     read_all_pages(limit, key, async |after, limit| lists.list_wallets(filter, after.as_ref(), limit).await).await
 }
@@ -130,7 +130,7 @@ pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: 
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
 
-    let lists = store.wallet_lists().expect("lists");
+    let lists = store.parts().wallet_lists.expect("lists");
     let all = PlayerTransferQuery { owner: player("ann"), from: None, until: None, oldest_first: true };
     let listed = lists.player_transfers(&all, None, 9).await.expect("transfers");
     let time = |index: usize| Some(listed[index].stored.stored_at);

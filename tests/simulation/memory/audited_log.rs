@@ -74,10 +74,6 @@ impl LogStore for MemoryStore {
     async fn load_subject_records(&self, _: &[Subject]) -> StoreResult<Vec<Option<LinkedRecord>>> {
         panic!("an audit reads whole series")
     }
-
-    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
-        Some(self)
-    }
 }
 
 #[async_trait]

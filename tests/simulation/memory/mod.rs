@@ -112,7 +112,7 @@ impl Store for MemoryStore {
 
     fn parts(&self) -> Parts<'_> {
         let mut parts = Parts::default();
-        parts.log_audit = self.log().and_then(LogStore::as_log_audit);
+        parts.log_audit = self.log().and(Some(self));
         parts.catch_up = Some(self);
         parts.heartbeat = Some(self);
         parts.staff = Some(self);

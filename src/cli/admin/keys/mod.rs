@@ -307,7 +307,3 @@ async fn retire_key(store: &dyn Store, id: KeyId, is_current: bool) -> anyhow::R
 fn parse_key_id(text: &str) -> Option<KeyId> {
     hex::FromHex::from_hex(text).ok().map(KeyId)
 }
-
-// Names from earlier releases. They are stable.
-#[doc(hidden)]
-pub use self::DeckKeysArgs as Place;

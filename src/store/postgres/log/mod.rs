@@ -12,9 +12,7 @@ use super::link::pool::TypedQuery;
 use super::values::uuid;
 use crate::evidence::{Subject, Subtree};
 use crate::store::log::{LinkedRow, decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
-use crate::store::reports::ReportStore;
-use crate::store::webhooks::WebhookStore;
-use crate::store::{HeadUpdate, LinkedRecord, LogAudit, LogStore, Store, StoreError, StoredLeaf, StoredLog};
+use crate::store::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
 
 #[async_trait]
 impl LogStore for PostgresStore {
@@ -68,18 +66,6 @@ impl LogStore for PostgresStore {
 
     async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError> {
         decode_linked_records(subjects.len(), self.shares.log.read(|| records_query(subjects)).await?)
-    }
-
-    fn as_log_audit(&self) -> Option<&dyn LogAudit> {
-        self.parts().log_audit
-    }
-
-    fn reports(&self) -> Option<&dyn ReportStore> {
-        self.parts().reports
-    }
-
-    fn webhooks(&self) -> Option<&dyn WebhookStore> {
-        self.parts().webhooks
     }
 }
 

@@ -113,6 +113,27 @@ impl AuditService for OldAuditService {
         Err(Status::unimplemented("not needed here"))
     }
 
+    async fn list_deck_openings(
+        &self,
+        _: Request<pb::ListDeckOpeningsRequest>,
+    ) -> Result<Response<pb::ListDeckOpeningsResponse>, Status> {
+        Err(Status::unimplemented("not needed here"))
+    }
+
+    async fn get_hand_records(
+        &self,
+        _: Request<pb::GetHandRecordsRequest>,
+    ) -> Result<Response<pb::GetHandRecordsResponse>, Status> {
+        Err(Status::unimplemented("not needed here"))
+    }
+
+    async fn list_table_changes(
+        &self,
+        _: Request<pb::ListTableChangesRequest>,
+    ) -> Result<Response<pb::ListTableChangesResponse>, Status> {
+        Err(Status::unimplemented("not needed here"))
+    }
+
     async fn reconcile(&self, _: Request<pb::ReconcileRequest>) -> Result<Response<Self::ReconcileStream>, Status> {
         let (sender, responses) = mpsc::channel(1);
         self.0.send(sender).expect("the test waits");
