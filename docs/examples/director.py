@@ -16,7 +16,7 @@ This file has the settings, registration, seating, payments and recovery. The li
 - Records: what the dealer has of the tournament. It finds payments by the keys NAME-fee, NAME-refund and NAME-prize.
 - expecting: ignores a refusal with one of the given reasons.
 - Terms, read_players, check_wallets, save: the tournament's options, its players, who can pay, and an atomic write.
-- is_suspended, stop_in_outages: calls that also work with older dealers.
+- is_suspended, stop_in_outages: read a suspension, and make the clock stop in outages.
 - HandForHand, end_own_pause: deal the rounds, and share the pause with staff. Their keys begin with `hand-for-hand-`.
 - Places, prizes, bots: the ranking, each player's prize, and the players of the demo.
 """
@@ -101,7 +101,7 @@ class Plan:
     start_time: int = 0
     # The entrants' ids in the order of the draw. It is empty until the registration has ended.
     draw: list[str] = field(default_factory=list)
-    # Whether the dealers can stop the clock. None until they have been asked.
+    # Whether the clock stops in outages. None until the tables have that setting. False only in old plans.
     stops_clock: bool | None = False
     # Who was suspended after the fee, and before the first seat.
     refunded: list[str] = field(default_factory=list)
@@ -632,10 +632,6 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
     terms = Terms.from_options(args)
     terms.check_totals(len(players))
     terms.check_levels()
-
-    # An older dealer ignores `currency`, and would book the starting chips as cash.
-    if dealer.get_wallet(player_id="house", currency=args.name).wallet.currency != args.name:
-        sys.exit("This dealer has no currencies. Upgrade it first.")
 
     # Test our rights on table 0, which never exists. A caller who could take fees, but not run tables, is refused here.
     with directing.expecting("TABLE_NOT_FOUND"):

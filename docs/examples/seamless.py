@@ -256,8 +256,7 @@ class Books:
             return
 
         is_by_other_cashier = not transfer.table_id and transfer.reference != REFERENCE
-        # Older versions of the library lack the field `seized`.
-        if getattr(transfer, "seized", False):
+        if transfer.seized:
             # A seizure takes the deposits of other cashiers first, and leaves nothing to be repaid.
             if external > 0:
                 external = max(external + transfer.amount, 0)

@@ -15,7 +15,6 @@ const FIRST_SPREAD_MS = 10;
  * is booked at most once. Each role that may withdraw from a wallet may also read it.
  */
 export class Withdrawal {
-  private canSendSeq = true;
   private spreadMs = FIRST_SPREAD_MS;
 
   private constructor(private readonly request: WithdrawRequest) {}
@@ -28,7 +27,7 @@ export class Withdrawal {
 
   /** Reads the wallet with `getWallet`, if the next attempt needs its `seq`. */
   async prepare(getWallet: (request: GetWalletRequest) => Promise<Message>): Promise<void> {
-    if (this.request.expectedSeq !== undefined || !this.canSendSeq) return;
+    if (this.request.expectedSeq !== undefined) return;
 
     const { playerId, currency } = this.request;
     const response = await getWallet(create(GetWalletRequestSchema, { playerId, currency }));
@@ -37,12 +36,9 @@ export class Withdrawal {
 
   /** Returns the milliseconds to wait before resending, if our `expectedSeq` has caused the error. */
   resendAfter({ reason }: RazzError): number | undefined {
-    const isAboutSeq = reason === "WALLET_CHANGED" || reason === "UPGRADE_NOT_FINISHED";
-    if (!isAboutSeq || this.request.expectedSeq === undefined) return undefined;
+    if (reason !== "WALLET_CHANGED" || this.request.expectedSeq === undefined) return undefined;
 
     this.request.expectedSeq = undefined;
-    // Dealers refuse the field while they may share the database with one that would ignore it.
-    this.canSendSeq = reason !== "UPGRADE_NOT_FINISHED";
 
     // Concurrent withdrawals from one wallet reject each other, until random delays have spread them out.
     const delayMs = Math.random() * this.spreadMs;

@@ -5,7 +5,6 @@ mod bearer;
 mod diagnosis;
 mod follow;
 mod health;
-mod older_dealers;
 mod pool;
 mod problem;
 mod request;

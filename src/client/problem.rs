@@ -7,8 +7,6 @@ use std::time::Duration;
 use tonic::{Code, Status};
 use tonic_types::{FieldViolation, StatusExt};
 
-use super::older_dealers;
-
 /// The category of a problem, which determines what the caller can do about it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ProblemKind {
@@ -49,9 +47,7 @@ pub(crate) struct InvalidField {
 
 impl From<FieldViolation> for InvalidField {
     fn from(wrong: FieldViolation) -> InvalidField {
-        let reason =
-            if wrong.reason.is_empty() { older_dealers::parse_field_reason(&wrong.description) } else { &wrong.reason };
-        InvalidField { reason: reason.to_owned(), path: wrong.field, description: wrong.description }
+        InvalidField { reason: wrong.reason, path: wrong.field, description: wrong.description }
     }
 }
 
@@ -95,11 +91,8 @@ impl From<Status> for Problem {
         };
 
         let violations = status.get_details_bad_request().map(|bad| bad.field_violations).unwrap_or_default();
-        let (reason, sent) =
+        let (reason, metadata) =
             status.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
-        // Metadata that the dealer sent overrides values parsed from its message.
-        let mut metadata = older_dealers::parse_metadata(&reason, status.message());
-        metadata.extend(sent);
 
         Problem {
             reason,

@@ -18,22 +18,8 @@ pub async fn list_open_cases(context: &PageContext, player: &str) -> PageResult<
         return Ok(Vec::new());
     }
 
-    let mut request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
-    loop {
-        let page = call!(context, staff.list_staff_records(request.clone()))?;
-        match page.records.into_iter().find(is_about_player) {
-            // A dealer of release 0.2.0 does not list cases, so report the newest suspension as a single case without
-            // an ID.
-            Some(record)
-                if (record.kind(), record.case_status()) == (Kind::PlayerSuspended, pb::CaseStatus::Unspecified) =>
-            {
-                let pb::StaffRecord { case_id, reason, block_withdrawals, caller_name, time, .. } = record;
-                return Ok(vec![pb::OpenCase { case_id, reason, block_withdrawals, caller_name, time }]);
-            }
-            None if !page.next_page_token.is_empty() => request.page_token = page.next_page_token,
-            _ => return Ok(page.open_cases),
-        }
-    }
+    let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), page_size: 1, ..Default::default() };
+    Ok(call!(context, staff.list_staff_records(request))?.open_cases)
 }
 
 pub fn render_case_id(case_id: &str) -> Markup {

@@ -26,7 +26,6 @@ const SUCCESS_NOTICES: [(&str, &str); 23] = [
     ("collect-rake", "The rake is in the wallet of the house."),
     ("no-rake", "This table had no rake to collect."),
     ("suspend", "The suspension is recorded."),
-    ("suspend-shared", "The suspension is recorded in the shared case, and replaces any earlier one there."),
     ("reinstate", "The reinstatement is recorded."),
     ("end-case", "The end of the case is recorded. The player is still suspended in another case."),
     ("seize", "The seizure is recorded. Do not pay these chips out to the player."),

@@ -178,11 +178,6 @@ impl Dealer {
         self.state.play.last_read().is_stopped()
     }
 
-    /// Whether every dealer that may serve the next page of a list accepts a page token that is bound to that list.
-    pub(crate) async fn allows_bound_page_tokens(&self) -> Result<bool, DealerError> {
-        self.state.allows_bound_page_tokens().await
-    }
-
     /// Returns the size of the table cache.
     pub fn cache_size(&self) -> CacheSize {
         self.state.cache.size()

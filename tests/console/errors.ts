@@ -1,8 +1,8 @@
-// The console explains errors from their data, and from the text of older dealers. forms.ts covers the common ones.
+// The console explains errors from their data. forms.ts covers the common ones.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { type ApiError, consoleWith, older, reworded } from "./support/errors.js";
+import { type ApiError, consoleWith, reworded } from "./support/errors.js";
 import { type Values, Visitor, words } from "./support/http.js";
 import { withClaims } from "./support/invitations.js";
 import { test } from "./support/process.js";
@@ -42,20 +42,18 @@ test("rare errors are explained from their metadata alone, and from their text a
   await expect({ reason: "FROM_A_NEWER_DEALER", message: "the room is closed" }, "The room is closed.");
 });
 
-test("a bad invitation gets the same advice from a reworded and from an older dealer", async () => {
+test("a bad invitation gets the same advice from a reworded dealer", async () => {
   const room = await Room.open({ builtIn: true });
   const [ann, bob] = [room.token("ann"), room.token("bob")];
   await room.api.revokeTokens({ name: "bob", reason: "lost phone" });
-  for (const edit of [reworded, older]) {
-    const guest = new Visitor(await consoleWith(room, edit));
-    for (const [token, advice] of [
-      [withClaims(room.folder, `#${ann}`, { exp: 1 }), /This link has expired/],
-      [bob, /This link was revoked/],
-      [ann.slice(0, 30), /cut off/],
-      [ann.replace(/[^.]+$/, bob.split(".")[2]), /cut off/],
-    ] as const) {
-      assert.match((await guest.post("/sign-in", { token, link: "1" })).body, advice);
-    }
+  const guest = new Visitor(await consoleWith(room, reworded));
+  for (const [token, advice] of [
+    [withClaims(room.folder, `#${ann}`, { exp: 1 }), /This link has expired/],
+    [bob, /This link was revoked/],
+    [ann.slice(0, 30), /cut off/],
+    [ann.replace(/[^.]+$/, bob.split(".")[2]), /cut off/],
+  ] as const) {
+    assert.match((await guest.post("/sign-in", { token, link: "1" })).body, advice);
   }
 });
 

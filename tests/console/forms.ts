@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
-import { consoleWith, older, reworded } from "./support/errors.js";
+import { consoleWith, reworded } from "./support/errors.js";
 import { all, type Values, Visitor, withQuery, words } from "./support/http.js";
 import { newFolder, Server, test } from "./support/process.js";
 import { present, Room } from "./support/room.js";
@@ -219,13 +219,13 @@ test("each refusal is in people's words, with the figures that help, however the
     [second, play, turn, "not your turn"],
     [cat, play, turn, "not dealt into"],
   ];
-  const others = await Promise.all([reworded, older].map((edit) => consoleWith(room, edit)));
+  const other = await consoleWith(room, reworded);
   for (const [visitor, path, values, expected] of cases) {
     const send = async (sender: Visitor) => refusals((await sender.confirm(path, { ...usual, ...values })).body);
     const text = await send(visitor);
     assert(text.includes(expected), `${path} lacks "${expected}": ${text}`);
     const token = visitor.cookie.split("=")[1];
-    for (const url of others) assert.equal(await send(await new Visitor(url).signIn(token)), text);
+    assert.equal(await send(await new Visitor(other).signIn(token)), text);
   }
 });
 

@@ -21,12 +21,11 @@ class Withdrawal:
     def __init__(self, request: WithdrawRequest) -> None:
         # The original stays without `expected_seq`, because a subclass of the client may send it again.
         self.request = copy(request)
-        self._can_send_seq = True
         self._spread = FIRST_SPREAD
 
     def wallet_request(self) -> GetWalletRequest | None:
         """Returns the read that must precede the next attempt, if there is one."""
-        if self.request.HasField("expected_seq") or not self._can_send_seq:
+        if self.request.HasField("expected_seq"):
             return None
         return GetWalletRequest(player_id=self.request.player_id, currency=self.request.currency)
 
@@ -35,13 +34,10 @@ class Withdrawal:
 
     def resend_after(self, error: RazzError) -> float | None:
         """Returns the seconds to wait before resending, or None unless our `expected_seq` has caused the error."""
-        is_about_seq = error.reason in ("WALLET_CHANGED", "UPGRADE_NOT_FINISHED")
-        if not is_about_seq or not self.request.HasField("expected_seq"):
+        if error.reason != "WALLET_CHANGED" or not self.request.HasField("expected_seq"):
             return None
 
         self.request.ClearField("expected_seq")
-        # Dealers refuse the field while they may share the database with one that would ignore it.
-        self._can_send_seq = error.reason != "UPGRADE_NOT_FINISHED"
 
         # Concurrent withdrawals from one wallet reject each other, until random delays have spread them out.
         delay = random.uniform(0, self._spread)

@@ -62,13 +62,5 @@ pub(super) async fn open_deck(
 ) -> anyhow::Result<pb::OpenDeckResponse> {
     let pb::OpenDeckOptions { opened_by, reason, request_id, quiet } = options;
     let hand_id = hand.to_string();
-    if quiet {
-        // A dealer on schema 1 would ignore `quiet` and notify the table's watchers. Behind a load balancer, each call
-        // may reach a different dealer, so first check that all dealers support the option.
-        let request = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
-        if !source.list_deck_openings(request).await?.quiet_available {
-            return Err(DealerError::UpgradeNotFinished("--quiet").into());
-        }
-    }
     source.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }).await
 }

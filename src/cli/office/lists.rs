@@ -102,10 +102,7 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         all_currencies: currency.is_none(),
         ..Default::default()
     };
-    let checked_row = |mut table: pb::TableSummary| {
-        let settings = table.settings.take().unwrap_or_default();
-        service.check_currency(currency, &settings.currency).map(|()| (settings, table))
-    };
+    let with_settings = |mut table: pb::TableSummary| (table.settings.take().unwrap_or_default(), table);
     if filter.player.is_some() && !args.include_closed {
         warn_of_closed_seats(&service, request.clone()).await?;
     }
@@ -121,7 +118,7 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         advise(&format!("{player} has a wallet, but no seat at {tables}{scope}"));
         layout = layout.without_hints();
     }
-    layout.print(args.list.format(), records::TABLES, pages, |page| page.into_iter().map(checked_row).collect()).await
+    layout.print(args.list.format(), records::TABLES, pages, |page| Ok(page.into_iter().map(with_settings).collect())).await
 }
 
 /// Whether the player is known to have a wallet, which rules out a typo. A failed call must not fail the command,
@@ -180,12 +177,11 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
         currency: currency.unwrap_or_default().to_owned(),
         all_currencies: currency.is_none(),
     };
-    let checked_row = |hand: pb::HandSummary| service.check_currency(currency, &hand.currency).map(|()| hand);
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
 
     let layout = filter.list_layout("Hands", currency).with_period(&period).with_table_names(names);
-    layout.print(args.list.format(), records::HANDS, pages, |page| page.into_iter().map(checked_row).collect()).await
+    layout.print(args.list.format(), records::HANDS, pages, Ok).await
 }
 
 /// Options of `wallets`.
@@ -248,12 +244,11 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
         all_currencies: currency.is_none(),
         ..Default::default()
     };
-    let row = |row: pb::Transfer| service.check_currency(currency, &row.currency).map(|()| row);
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
     let layout = filter.list_layout("Transfers", currency).with_period(&period).with_table_names(names);
     let columns = if args.list.format() == Format::Csv { records::TRANSFERS } else { records::TRANSFERS_WITH_SEIZED };
-    layout.print(args.list.format(), columns, pages, |page| page.into_iter().map(row).collect()).await
+    layout.print(args.list.format(), columns, pages, Ok).await
 }
 
 /// Options of `payments`.

@@ -99,14 +99,6 @@ impl Service {
     pub async fn read_currencies(&self) -> CurrenciesInUse {
         CurrenciesInUse::from_response(self.call(CurrenciesInUse::request()).await.unwrap_or_default())
     }
-
-    /// Checks that a row is in the requested currency. An older service ignores the currency in a request, and its rows
-    /// could be mistaken for the requested ones.
-    pub fn check_currency(&self, requested: Option<&str>, returned: &str) -> anyhow::Result<()> {
-        let is_match = requested.is_none_or(|name| name.is_empty() || name == returned);
-        ensure!(is_match, "the service at {} is too old to support currencies: upgrade it", self.address);
-        Ok(())
-    }
 }
 
 /// A pager over the remaining rows of a list.

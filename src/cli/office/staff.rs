@@ -252,11 +252,6 @@ async fn suspend(service: &Service, request: pb::SuspendPlayerRequest) -> anyhow
     let response = service.call(request.clone()).await?;
     let player = request.player_id;
     let record = response.record.unwrap_or_default();
-    ensure!(
-        !is_named(&request.case_id) || record.case_id == request.case_id,
-        "the service is too old to support cases, so it suspended {player} without a case ID (in the shared case). \
-         The new suspension replaces any earlier suspension of this player"
-    );
 
     let withdrawals = if record.block_withdrawals {
         "cannot withdraw"

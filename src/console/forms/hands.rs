@@ -55,13 +55,6 @@ async fn open_deck(page: &PageContext) -> PageResult {
         ["hand_id", "opened_by", "reason", "request_id"].map(|name| page.param(name));
     let quiet = page.params.has("quiet");
 
-    // Check that the dealer supports `quiet`, because a dealer on schema 1 would ignore it and notify the table's
-    // watchers.
-    let probe = pb::ListDeckOpeningsRequest { hand_id: hand_id.clone(), page_size: 1, ..Default::default() };
-    if quiet && !call!(page, audits.list_deck_openings(probe))?.quiet_available {
-        return Err(validation_error(&[("quiet", "this needs `razz-dealer migrate --finish`")]));
-    }
-
     let opened = call!(page, audits.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }))?;
     let deck = render_deck(&opened);
     let hand = opened.hand.unwrap_or_default();

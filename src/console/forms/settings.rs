@@ -96,16 +96,8 @@ async fn submit_new_table(page: &PageContext) -> PageResult {
 /// Creates the table and returns its ID. The ID is the form's request ID, so a retry cannot create a second table.
 pub async fn create_table(page: &PageContext, settings: pb::TableSettings) -> PageResult<String> {
     let id = page.param("request_id");
-    let uses_new_settings = |settings: &pb::TableSettings| settings.self_service || settings.guests.is_some();
-    let needs_newer_dealer = uses_new_settings(&settings);
     let request = pb::CreateTableRequest { table_id: id.clone(), settings: Some(settings), request_id: id.clone() };
-    let created = call!(page, tables.create_table(request))?.table.unwrap_or_default();
-    // An older dealer ignores the guest list and self-service, so check that they were applied. Skip the check if the
-    // table has later records, because staff may have changed the settings since.
-    if needs_newer_dealer && created.seq <= 1 && !created.settings.as_ref().is_some_and(uses_new_settings) {
-        let why = "the table is open, but it is public and has no self-service: those need a newer dealer";
-        return Err(Problem::new(ProblemKind::Refused, why));
-    }
+    call!(page, tables.create_table(request))?;
     Ok(id)
 }
 
@@ -158,18 +150,12 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
         rules.open_all_in_hands = current.tournament.is_some().then_some(true);
     }
 
-    // An older dealer would ignore the field, and deal on the new terms.
-    let sit_players_out = page.params.has(review::SIT_OUT);
-    if sit_players_out && ["0.1.", "0.2.", "0.3.", "0.4."].iter().any(|old| page.caller.version.starts_with(old)) {
-        return Err(Problem::new(ProblemKind::Refused, "this dealer is too old to sit the players out"));
-    }
-
     let request = pb::UpdateTableRequest {
         table_id: page.param("table_id"),
         settings: Some(settings),
         update_mask: Some(prost_types::FieldMask { paths: paths.into_iter().map(str::to_owned).collect() }),
         request_id: page.param("request_id"),
-        sit_players_out,
+        sit_players_out: page.params.has(review::SIT_OUT),
     };
     call!(page, tables.update_table(request)).map(|_| redirect_to_table(page))
 }

@@ -43,8 +43,7 @@ pub const SUSPEND: Form = Form {
     name: "suspend",
     title: "Suspend the player",
     effect: "The player cannot buy in at any table. At a cash table they finish the hand and leave. \
-             In a tournament they sit out. This opens a new case. Only during an unfinished upgrade from 0.2.0 \
-             does it replace an earlier suspension.",
+             In a tournament they sit out. This opens a new case.",
     method: "SuspendPlayer",
     subject: Subject::Player,
     fields: &[REASON, BLOCK_WITHDRAWALS, ALLOW_NO_WALLET],
@@ -254,20 +253,9 @@ async fn suspend_player(page: &PageContext) -> PageResult {
         shown_case_id(page)
     };
 
-    let mut request =
-        pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
-    let response = match call!(page, staff.suspend_player(request.clone())) {
-        // Until the upgrade is finished, a case cannot have an ID, so retry without one. If the same form is submitted
-        // again after the upgrade, it gets `REQUEST_ID_REUSED` and needs the same fallback.
-        Err(problem) if is_new_case && ["UPGRADE_NOT_FINISHED", "REQUEST_ID_REUSED"].contains(&&*problem.reason) => {
-            request.case_id.clear();
-            call!(page, staff.suspend_player(request))?
-        }
-        response => response?,
-    };
-
-    let is_in_shared_case = response.record.is_some_and(|record| record.case_id.is_empty());
-    Ok(redirect_to_player(page, if is_in_shared_case { "suspend-shared" } else { "suspend" }))
+    let request = pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
+    call!(page, staff.suspend_player(request))?;
+    Ok(redirect_to_player(page, "suspend"))
 }
 
 async fn reinstate_player(page: &PageContext) -> PageResult {

@@ -74,10 +74,9 @@ pub fn describe_low(player: &pb::HandPlayer) -> Option<String> {
     is_known.then(|| player.best_hand.replace("T-", "10-"))
 }
 
-/// Formats only the ranks of the player's low, such as `10-7-4-2-A`. Older dealers do not send `low_cards`, so the
-/// ranks are then taken from `best_hand`.
+/// Formats only the ranks of the player's low, such as `10-7-4-2-A`. Returns `None` if any card is hidden.
 pub fn low_ranks(player: &pb::HandPlayer) -> Option<String> {
-    let words = describe_low(player)?;
+    describe_low(player)?;
     let faces: Vec<&str> = player.low_cards.iter().filter_map(|code| Some(parse_card(code)?.0)).collect();
-    if faces.is_empty() { words.split(" (").next().map(str::to_owned) } else { Some(faces.join("-")) }
+    Some(faces.join("-"))
 }

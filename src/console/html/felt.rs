@@ -38,7 +38,7 @@ pub fn render_table(
         };
 
         let button = if number <= seat_count { button(number) } else { None };
-        let is_away = seated.is_some_and(|seated| is_away(table, seated));
+        let is_away = seated.is_some_and(pb::TablePlayer::away);
         let seat = SeatView { number, seated, dealt, is_away, shows_id, is_live: true, time_to_act_ms, button };
         if seat.occupant_id_name_chips().is_some() || seat.button.is_some() {
             seats.push(seat);
@@ -48,14 +48,6 @@ pub fn render_table(
     let no_hand = if table.next_hand_number > 1 { "The last hand is not available" } else { "No hand yet" };
     let middle = hand.map_or_else(|| html! { p { (no_hand) } }, |hand| render_table_centre(hand, own));
     render_felt(&seats, hand, actions, own, &middle)
-}
-
-/// Returns whether the dealer takes this player's turns. An older dealer does not report that. If the hand has a clock,
-/// a player who sits out may then have missed turns, and counts as away so that they are offered "Sit in".
-pub fn is_away(table: &pb::Table, player: &pb::TablePlayer) -> bool {
-    let has_clock = table.hand.as_ref().and_then(|hand| hand.turn.as_ref()).is_some_and(|turn| turn.deadline.is_some());
-    let may_be_absent = player.sitting_out && (has_clock || table.level.is_some());
-    player.away.unwrap_or(may_be_absent || player.leaving && !player.plays_on)
 }
 
 /// Returns whether a player of the latest hand is still shown in their seat. A showdown stays on screen until the next

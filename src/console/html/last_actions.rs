@@ -1,5 +1,5 @@
 //! Tracks each seat's last action. `HandPlayer.last_action` lacks the action that ended a round and the price of a
-//! call, and older dealers do not send it. The events that the page has received fill these gaps.
+//! call. The events that the page has received fill these gaps.
 
 use std::collections::BTreeMap;
 

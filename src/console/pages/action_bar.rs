@@ -32,7 +32,7 @@ pub fn render(
         && let Some(dealt) = hand.players.iter().find(|player| player.player_id == page.player())
         && hand.turn.is_some()
         && dealt.status() == pb::HandPlayerStatus::In
-        && own.is_some_and(|own| !felt::is_away(table, own))
+        && own.is_some_and(|own| !own.away())
     {
         return pre_action_buttons(table, hand, dealt);
     }
@@ -53,7 +53,7 @@ fn status_and_table_buttons(
     let must_buy_in_first = offer.is_some() && own.is_some_and(|own| own.chips <= 0);
     let may_sit_in = match own {
         // A player who still plays their cards needs no button. One who is away needs it even in a table's last hand.
-        Some(own) if has_live_cards(table, own) => own.sitting_out && felt::is_away(table, own),
+        Some(own) if has_live_cards(table, own) => own.sitting_out && own.away(),
         Some(own) => own.sitting_out && is_open(table) && !must_buy_in_first,
         None => false,
     };
@@ -227,10 +227,7 @@ fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettin
         }
         (_, None) if !is_open(table) => "The table is closed.",
         (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
-        (Some(own), _) if has_live_cards(table, own) && felt::is_away(table, own) => match own.away {
-            Some(_) => "The dealer acts for you in this hand.",
-            None => "The dealer may act for you in this hand.",
-        },
+        (Some(own), _) if has_live_cards(table, own) && own.away() => "The dealer acts for you in this hand.",
         (Some(own), _) if own.sitting_out && own.chips > 0 && !has_live_cards(table, own) => {
             "You are sitting out. Sit in to get cards."
         }

@@ -187,7 +187,6 @@ fn render_outcome(
         p { b { "Not checked:" } }
         ul {
             @for what in not_checked { li { (format::render_sentence(what)) } }
-            @if not_checked.is_empty() { li { "The service is too old to say what it leaves out." } }
         }
         p.muted {
             @if findings.len() == MAX_FINDINGS { "Only the first " (MAX_FINDINGS) " findings are shown. " }

@@ -33,7 +33,7 @@ pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
 /// Returns whether the player sits out from the next hand, but still plays this one. The action bar then has no room
 /// for "Sit in".
 pub fn plays_last_hand(table: &pb::Table, player: &pb::TablePlayer) -> bool {
-    player.sitting_out && action_bar::has_live_cards(table, player) && !felt::is_away(table, player)
+    player.sitting_out && action_bar::has_live_cards(table, player) && !player.away()
 }
 
 /// Lists the open tables at which the visitor has a seat.

@@ -141,7 +141,7 @@ async fn decide_effect(
             table_effect(table.decide(&TableCommand::ChangeSettings(settings), at)?, at)
         }
         TableRequest::Table(command) => {
-            let caller = caller_kind(state, context, command).await?;
+            let caller = if context.player().is_some() { CallerKind::Player } else { CallerKind::Platform };
             let now = state.now_for_comparison();
             let event = table.decide_for_caller(caller, command, now)?;
             if let Some(TableEvent::DeckOpened { hand, .. }) = &event {
@@ -169,12 +169,11 @@ async fn decide_deal(
         table.check_not_paused()?;
     }
 
-    let revision = state.rules_revision().await?;
     let next = state.next_deck(cached, hand)?;
     let at = next.at;
     check_play_not_stopped(state, cached, at).await?;
 
-    let events = table.deal_with_revision(revision, at, hand, &next.deck.deck, next.bond)?;
+    let events = table.deal_despite_pause(at, hand, &next.deck.deck, next.bond)?;
     Ok(Decision::Commit(Effect::Deal(events, Box::new(next)), at))
 }
 
@@ -207,24 +206,6 @@ pub(super) async fn check_event_against_stop(
         }
         _ => Ok(()),
     }
-}
-
-/// Returns the kind of caller that the engine's rules should assume for this command.
-async fn caller_kind(
-    state: &State,
-    context: &RequestContext,
-    command: &TableCommand,
-) -> Result<CallerKind, DealerError> {
-    if context.player().is_some() {
-        return Ok(CallerKind::Player);
-    }
-    let removes =
-        matches!(command, TableCommand::LeaveSeat { after_hand: true, .. } | TableCommand::LeaveAfterPlay { .. });
-    Ok(if removes && Box::pin(state.rules_revision()).await? >= 2 {
-        CallerKind::Platform
-    } else {
-        CallerKind::Unspecified
-    })
 }
 
 /// Returns the hand with this number, or an error if it is not the table's latest hand.

@@ -22,9 +22,6 @@ impl Dealer {
         update: SettingsUpdate,
         context: &RequestContext,
     ) -> Result<TableResponse, DealerError> {
-        if !self.state.allows_sitting_players_out().await? {
-            return Err(DealerError::UpgradeNotFinished("sit_players_out"));
-        }
 
         let request = TableRequest::Update(update);
         let checks = Checks { rights, precondition: check_nobody_is_active };

@@ -17,9 +17,6 @@ impl Dealer {
     #[doc(hidden)]
     pub async fn stop_or_resume_play(&self, request: &StaffRequest) -> Result<(StaffRecord, bool), DealerError> {
         let state = &*self.state;
-        if !state.allows_play_stops().await? {
-            return Err(DealerError::UpgradeNotFinished("a stop of play"));
-        }
         if request.kind == StaffKind::Reopen && self.poll_play_status().await? {
             self.apply_stop_to_clocks().await?;
         }

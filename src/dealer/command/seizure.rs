@@ -35,9 +35,6 @@ impl Dealer {
     ) -> Result<(StaffRecord, Payment), DealerError> {
         let state = &*self.state;
         let _permit = state.permits.try_acquire_command()?;
-        if !state.allows_seizures().await? {
-            return Err(DealerError::UpgradeNotFinished("a seizure"));
-        }
 
         let mut withdrawal = Transfer::for_wallet(wallet_key, chips, TransferKind::Withdrawal);
         withdrawal.reference = Some(SEIZURE_REFERENCE.into());

@@ -23,8 +23,7 @@ impl RequestContext {
     #[doc(hidden)]
     pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
         let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
-        // Leave an empty `case_id` out of the hash, as in release 0.2.0, so that a retry works on a dealer of either
-        // version.
+        // Leave an empty `case_id` out of the hash, as in the stored hashes of release 0.2.0.
         if !stored_case_id(case_id).is_empty() {
             fields.push(case_id.as_bytes());
         }
@@ -51,13 +50,10 @@ impl Dealer {
         allow_no_wallet: bool,
     ) -> Result<(StaffRecord, Vec<StaffRecord>), DealerError> {
         let state = &*self.state;
-        if !stored_case_id(&request.case_id).is_empty() && !state.allows_cases().await? {
-            return Err(DealerError::UpgradeNotFinished("case_id"));
-        }
         let cases = state.staff_store()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
         check_player_and_case_exist(state, player, request, &cases, allow_no_wallet).await?;
 
-        let record = match select_case(state, request, cases).await {
+        let record = match select_case(request, cases) {
             Ok(stored) => add_staff_record_once(state, &stored, state.staff_store()?.add_staff_record(&stored)).await?,
             // A retry must succeed, whichever cases have been opened since.
             Err(refusal) => find_original_record(state, request).await?.ok_or(refusal)?,
@@ -85,8 +81,7 @@ impl Dealer {
 }
 
 /// Returns a suspension or a reinstatement with the `case_id` to store. `cases` has the newest record of each case.
-async fn select_case(
-    state: &State,
+fn select_case(
     request: &StaffRequest,
     mut cases: Vec<StaffRecord>,
 ) -> Result<StaffRequest, DealerError> {
@@ -95,14 +90,7 @@ async fn select_case(
         return select_existing_case(request, &cases);
     }
 
-    if state.allows_cases().await? {
-        Ok(with_case(request, &unnamed_case_id(&request.id)))
-    } else if cases.is_empty() {
-        // An unfinished upgrade must not prevent a suspension that replaces nothing.
-        Ok(with_case(request, SHARED_CASE))
-    } else {
-        Err(DealerError::UpgradeNotFinished("a second suspension of a player"))
-    }
+    Ok(with_case(request, &unnamed_case_id(&request.id)))
 }
 
 /// Checks that the player exists, unless `allow_no_wallet` is set, and that a reinstatement refers to an existing case.
@@ -142,9 +130,6 @@ pub(super) async fn add_staff_record_once(
     add: impl Future<Output = Result<StaffRecord, StoreError>>,
 ) -> Result<StaffRecord, DealerError> {
     let _permit = state.permits.try_acquire_command()?;
-    if !state.allows_staff_records().await? {
-        return Err(DealerError::UpgradeNotFinished("a suspension, revocation or pause"));
-    }
 
     state.admit_commit(None).await?;
     match add.await {

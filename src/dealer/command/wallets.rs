@@ -174,11 +174,8 @@ async fn prepare_payment(
     wallet: &StoredWallet,
     context: &RequestContext,
 ) -> Result<Option<NewTransfer>, DealerError> {
-    if let Some(expected) = expected_seq {
-        state.require_payment_field("expected_seq").await?;
-        if wallet.tip.seq != expected {
-            return Ok(None);
-        }
+    if expected_seq.is_some_and(|expected| wallet.tip.seq != expected) {
+        return Ok(None);
     }
     let origin = context.build_origin(payment_hash(transfer), state.now());
     prepare_transfer(state, transfer.clone(), wallet, context, origin).await.map(Some)

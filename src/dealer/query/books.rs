@@ -49,7 +49,7 @@ impl Dealer {
         let _permit = self.state.permits.acquire_report().await?;
         let mut books = PeriodBooks::with_read_time(query.period.clone(), zone, read_at);
         snapshot.fill_in_books(&mut books, &query.currency, player).await?;
-        Ok((books, self.finish_report(snapshot).await?))
+        Ok((books, snapshot.finish().await?))
     }
 
     pub(crate) async fn player_balances(&self, query: &BalancesQuery) -> Result<Arc<BalancesReport>, DealerError> {

@@ -57,8 +57,6 @@ pub(crate) struct OpeningPage {
     pub openings: Vec<DeckOpening>,
     /// The cursor to pass as `before` to get the next page, or `None` on the last page.
     pub next: Option<u64>,
-    /// Whether decks can be opened without notifying the table's watchers.
-    pub allows_quiet: bool,
     /// The tables with an unreadable record, which might have been an opening.
     pub damaged: BTreeSet<TableId>,
 }
@@ -84,9 +82,9 @@ impl Dealer {
         before: Option<u64>,
         limit: u32,
     ) -> Result<OpeningPage, DealerError> {
-        let (search, allows_quiet) = {
+        let search = {
             let _permit = self.state.permits.acquire_list().await?;
-            (self.resolve_search_range(filter, before).await?, self.state.allows_quiet_deck_openings().await?)
+            self.resolve_search_range(filter, before).await?
         };
 
         let mut openings = Vec::new();
@@ -109,14 +107,14 @@ impl Dealer {
 
                 if openings.len() >= limit as usize {
                     // The page is full. `before` is exclusive, so add 1 to start the next page with this opening.
-                    return Ok(OpeningPage { openings, next: Some(cursor + 1), allows_quiet, damaged });
+                    return Ok(OpeningPage { openings, next: Some(cursor + 1), damaged });
                 }
                 openings.push(DeckOpening { hand: self.state.store.hand_id(table, opening.number).await?, ..opening });
             }
         }
 
         let next = if unread.is_empty() { None } else { Some(unread.end) };
-        Ok(OpeningPage { openings, next, allows_quiet, damaged })
+        Ok(OpeningPage { openings, next, damaged })
     }
 
     async fn resolve_search_range(

@@ -80,7 +80,7 @@ impl Dealer {
     pub(crate) async fn rake_report(&self, query: &ReportQuery, by: &Grouping) -> WithCoverage<RakeReport> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok((snapshot.rake(&query.currency, &query.period, by).await?, self.finish_report(snapshot).await?))
+        Ok((snapshot.rake(&query.currency, &query.period, by).await?, snapshot.finish().await?))
     }
 
     /// Returns a player's sessions. Hand totals are computed only for the sessions on the requested page.
@@ -89,13 +89,13 @@ impl Dealer {
         let _permit = self.state.permits.acquire_report().await?;
         let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
         snapshot.fill_in_results(player, query.page_rows(&mut sessions)).await?;
-        Ok((sessions, self.finish_report(snapshot).await?))
+        Ok((sessions, snapshot.finish().await?))
     }
 
     pub(crate) async fn pair_report(&self, query: &ReportQuery, players: [&PlayerId; 2]) -> WithCoverage<PairReport> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok((snapshot.pair_report(&query.currency, players, &query.period).await?, self.finish_report(snapshot).await?))
+        Ok((snapshot.pair_report(&query.currency, players, &query.period).await?, snapshot.finish().await?))
     }
 
     pub(crate) async fn suspicious_pairs(&self, query: &ReportQuery) -> WithCoverage<Verdict> {
@@ -113,14 +113,14 @@ impl Dealer {
             }
         }
         let verdict = spawn_blocking(|| run_catching_panics(|| detector.into_verdict())).await.ok().flatten();
-        Ok((verdict.ok_or_else(damaged_row_error)?, self.finish_report(snapshot).await?))
+        Ok((verdict.ok_or_else(damaged_row_error)?, snapshot.finish().await?))
     }
 
     pub(crate) async fn quick_losses(&self, query: &ReportQuery) -> WithCoverage<QuickLosses> {
         let _search_permit = self.state.permits.acquire_search().await?;
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok((snapshot.quick_losses(&query.currency, &query.period).await?, self.finish_report(snapshot).await?))
+        Ok((snapshot.quick_losses(&query.currency, &query.period).await?, snapshot.finish().await?))
     }
 
     /// Waits until the reports include everything committed so far. Returns `false` if that fails or takes minutes.
@@ -137,14 +137,6 @@ impl Dealer {
     pub(crate) async fn rebuild_reports(&self) -> Result<(), DealerError> {
         let _permit = self.state.permits.acquire_report().await?;
         Ok(self.reports.rebuild().await?)
-    }
-
-    /// Finishes a snapshot and returns its coverage. Omits the coverage's `generation` if an older dealer might serve
-    /// the next page, because that dealer would reject a page token that contains it.
-    pub(super) async fn finish_report(&self, snapshot: Snapshot<'_>) -> Result<Coverage, DealerError> {
-        let coverage = snapshot.finish().await?;
-        let is_known = self.state.allows_report_generations().await?;
-        Ok(if is_known { coverage } else { Coverage { generation: None, ..coverage } })
     }
 
     /// Brings the reports up to date, and takes a snapshot.

@@ -40,7 +40,7 @@ impl Dealer {
         }
         let players: Vec<&str> = results.rows[page].iter().map(|row| row.0.as_str()).collect();
         let names = self.player_names(&selection, &players).await?;
-        Ok((ResultsWithNames { currency, results, names }, self.finish_report(snapshot).await?))
+        Ok((ResultsWithNames { currency, results, names }, snapshot.finish().await?))
     }
 
     async fn currency_of_results(&self, requested: &Currency, table: Option<TableId>) -> Result<Currency, DealerError> {

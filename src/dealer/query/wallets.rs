@@ -64,7 +64,6 @@ impl Dealer {
         wallet: &PlayerId,
         id: &str,
     ) -> Result<Option<StoredTransfer>, DealerError> {
-        self.state.require_payment_field("request_id in ListTransfers").await?;
         let key = RequestKey { actor: PLATFORM.to_owned(), id: id.to_owned() };
         let record = {
             let _permit = self.state.permits.acquire_read().await?;

@@ -144,24 +144,23 @@ impl Table {
     ) -> Result<Vec<Event>, DecideError> {
         self.ready_to_deal(number)?;
         self.check_not_paused()?;
-        self.deal_with_revision(RULES_REVISION, now, number, deck, bond)
+        self.deal_despite_pause(now, number, deck, bond)
     }
 
     pub(crate) fn check_not_paused(&self) -> Result<(), Rejection> {
         if self.state.settings.is_paused() { Err(Rejection::ClockStopped) } else { Ok(()) }
     }
 
-    /// Like [`Table::deal_at`], but uses the given rules revision and also deals during a pause.
-    pub(crate) fn deal_with_revision(
+    /// Like [`Table::deal_at`], but also deals during a pause.
+    pub(crate) fn deal_despite_pause(
         &self,
-        revision: u32,
         now: Micros,
         number: u64,
         deck: &Deck,
         bond: RecordedDeck,
     ) -> Result<Vec<Event>, DecideError> {
         self.ready_to_deal(number)?;
-        let opening = self.build_next_opening(bond, revision, self.level_number(now));
+        let opening = self.build_next_opening(bond, RULES_REVISION, self.level_number(now));
         let opening = opening.ok_or_else(|| {
             self.check_not_paused().err().unwrap_or(Rejection::TournamentPaused { until: self.earliest_deal_time(now) })
         })?;

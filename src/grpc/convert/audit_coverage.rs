@@ -11,9 +11,6 @@ const NEVER_CHECKED: [&str; 2] = [
 
 const REPORTS: &str = "the reports of rake, results, sessions, pairs and losses";
 
-const NOT_CHECKED_BY_OLD_SERVICE: &str =
-    "actors, time-outs, scripted decks, and the columns of lists, exports and timers: the service is too old for that";
-
 /// Lists what the audit checked in addition to the records.
 pub fn describe_completed_checks(coverage: &pb::ReconcileCoverage) -> Vec<String> {
     let leaves = pluralise(coverage.leaf_count, "leaf");
@@ -46,16 +43,13 @@ pub struct AuditInputs {
 impl AuditInputs {
     /// Lists what an audit with these inputs did not check.
     pub fn describe_skipped_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
-        let is_old = summary.coverage.is_none_or(|coverage| coverage.scripted_hand_count.is_none());
-        let always = is_old.then_some(NOT_CHECKED_BY_OLD_SERVICE).into_iter().chain(NEVER_CHECKED).map(str::to_owned);
         let others = self.skipped_extra_checks(summary.coverage.unwrap_or_default());
-        self.skipped_main_checks(summary).into_iter().chain(others).chain(always).collect()
+        self.skipped_main_checks(summary).into_iter().chain(others).chain(NEVER_CHECKED.map(str::to_owned)).collect()
     }
 
     /// Lists the checks of seeds, reports and staff records that the audit skipped.
     fn skipped_extra_checks(self, coverage: pb::ReconcileCoverage) -> Vec<String> {
         let seeds = match coverage.seed_window {
-            0 if self.has_keys => "repeated seeds: the service is too old for that".to_owned(),
             0 => "repeated seeds: that needs the keys of the decks".to_owned(),
             window => format!("repeated seeds in open hands, or more than {window} hands apart"),
         };
@@ -83,12 +77,7 @@ impl AuditInputs {
         let AuditInputs { is_one_table, checkpoints, is_command, .. } = self;
         // Each pair is a condition, and the line to report if it holds.
         let other_tables = (is_one_table, "other tables, the wallets, and the sum of all chips".to_owned());
-        let Some(coverage) = summary.coverage else {
-            return applicable_lines([
-                other_tables,
-                (true, "the log, checkpoints and decks: the service is too old for that".to_owned()),
-            ]);
-        };
+        let coverage = summary.coverage.unwrap_or_default();
 
         let uncovered_leaves = coverage.leaf_count - coverage.covered_leaf_count;
         let given_checkpoints = i64::try_from(checkpoints).unwrap_or(i64::MAX);

@@ -35,7 +35,7 @@ pub fn deck_openings_response(
             .next
             .map(|next| encode_token(token_prefix(request), &next.to_be_bytes()))
             .unwrap_or_default(),
-        quiet_available: page.allows_quiet,
+        quiet_available: true,
         damaged_table_ids: page.damaged.iter().map(ToString::to_string).collect(),
     }
 }

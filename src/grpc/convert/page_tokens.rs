@@ -26,15 +26,15 @@ pub trait ListRequest: Message + Clone {
 
 /// Issues the page tokens of one list.
 pub struct PageTokens<T: ListRequest> {
-    /// The hash of the list. `None` if the next page may be served by an older dealer, which would reject it.
-    hash: Option<String>,
+    /// The hash of the list.
+    hash: String,
     request: std::marker::PhantomData<fn(T)>,
 }
 
 impl<T: ListRequest> PageTokens<T> {
     /// Checks that the request's token belongs to the list that it asks for, and reduces the token to its position. A
-    /// token without a hash is accepted, because older dealers issue those.
-    pub fn check(request: &mut T, may_bind: bool) -> Result<PageTokens<T>, BadRequest> {
+    /// token without a hash is accepted, because a caller may have saved one from a release before 0.4.0.
+    pub fn check(request: &mut T) -> Result<PageTokens<T>, BadRequest> {
         let mut list = request.clone();
         list.clear_changeable_fields();
         let hash = hex::encode(&sha256(&[T::NAME.as_bytes(), &list.encode_to_vec()])[..8]);
@@ -47,15 +47,12 @@ impl<T: ListRequest> PageTokens<T> {
             }
             token.truncate(position.len());
         }
-        Ok(PageTokens { hash: may_bind.then_some(hash), request: std::marker::PhantomData })
+        Ok(PageTokens { hash, request: std::marker::PhantomData })
     }
 
     /// Turns a position into a token. An empty position marks the last page, and stays empty.
     pub fn issue(&self, position: String) -> String {
-        match &self.hash {
-            Some(hash) if !position.is_empty() => format!("{position}{SEPARATOR}{hash}"),
-            _ => position,
-        }
+        if position.is_empty() { position } else { format!("{position}{SEPARATOR}{}", self.hash) }
     }
 
     /// Turns the position in a page's `next_page_token` into a token.

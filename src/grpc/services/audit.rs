@@ -36,7 +36,7 @@ impl AuditService for AuditApi {
         &self,
         request: Request<pb::ListDeckOpeningsRequest>,
     ) -> Result<Response<pb::ListDeckOpeningsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let (filter, size, before) = (
             convert::parse_opening_filter(&request),
             convert::parse_page_size(request.page_size),
@@ -56,7 +56,7 @@ impl AuditService for AuditApi {
         &self,
         request: Request<pb::GetHandRecordsRequest>,
     ) -> Result<Response<pb::GetHandRecordsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let (hand, size, skip) = (
             convert::parse_hand_id(&request.hand_id),
             convert::parse_page_size(request.page_size),
@@ -70,7 +70,7 @@ impl AuditService for AuditApi {
         &self,
         request: Request<pb::ListTableChangesRequest>,
     ) -> Result<Response<pb::ListTableChangesResponse>, Status> {
-        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
+        let (requester, request, tokens) = authorise_list(request)?;
         let (table, size, from) = (
             convert::parse_table_id(&request.table_id),
             convert::parse_page_size(request.page_size),

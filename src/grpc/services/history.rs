@@ -20,7 +20,7 @@ impl HistoryService for HistoryApi {
         &self,
         request: Request<pb::ListHandsRequest>,
     ) -> Result<Response<pb::ListHandsResponse>, Status> {
-        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
+        let (requester, request, tokens) = authorise_list(request)?;
         let (query, after, size) = (
             convert::parse_hand_filter(request.filter.as_ref()),
             convert::decode_hand_token(&request.page_token),

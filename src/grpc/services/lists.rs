@@ -14,13 +14,12 @@ use crate::grpc::net::memory::LARGE_RESPONSE_BYTES;
 const ROWS_PER_CHUNK: usize = 50;
 
 /// Like [`access::authorise`], but also checks that the request's page token belongs to this list.
-pub(super) async fn authorise_list<T: PlayerFields + ListRequest>(
-    dealer: &Dealer,
+pub(super) fn authorise_list<T: PlayerFields + ListRequest>(
     request: Request<T>,
 ) -> Result<(Requester, T, PageTokens<T>), Status> {
     // Authorise first, because that fills in the ID of a player who left it out.
     let (requester, mut request) = access::authorise(request)?;
-    let tokens = PageTokens::check(&mut request, dealer.allows_bound_page_tokens().await?)?;
+    let tokens = PageTokens::check(&mut request)?;
     Ok((requester, request, tokens))
 }
 

@@ -19,7 +19,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::GetRakeReportRequest>,
     ) -> Result<Response<pb::GetRakeReportResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, by) = (query, reports::parse_grouping(&request)).all()?;
@@ -31,7 +31,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::ListResultsRequest>,
     ) -> Result<Response<pb::ListResultsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, table) = (query, reports::parse_table_filter(&request)).all()?;
@@ -43,7 +43,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::ListSessionsRequest>,
     ) -> Result<Response<pb::ListSessionsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (player, query) = (convert::parse_player_id("player_id", &request.player_id), query).all()?;
@@ -55,7 +55,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::GetPairReportRequest>,
     ) -> Result<Response<pb::GetPairReportResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (players, query) = (reports::parse_player_pair(&request), query).all()?;
@@ -67,7 +67,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::ListSuspiciousPairsRequest>,
     ) -> Result<Response<pb::ListSuspiciousPairsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (verdict, coverage) = self.0.suspicious_pairs(&query).await?;
@@ -83,7 +83,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::ListQuickLossesRequest>,
     ) -> Result<Response<pb::ListQuickLossesResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token)?;
         let (found, coverage) = self.0.quick_losses(&query).await?;
@@ -100,7 +100,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::GetPeriodBooksRequest>,
     ) -> Result<Response<pb::GetPeriodBooksResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let (query, zone) = (query, reports::parse_time_zone(&request.time_zone)).all()?;
@@ -113,7 +113,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::GetStatementRequest>,
     ) -> Result<Response<pb::GetStatementResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let times = [request.start_time, request.end_time];
         let query = reports::parse_report_query(&request.currency, times, request.page_size, &request.page_token);
         let player = books::parse_statement_player(&request.player_id);
@@ -127,7 +127,7 @@ impl ReportService for ReportApi {
         &self,
         request: Request<pb::ListBalancesRequest>,
     ) -> Result<Response<pb::ListBalancesResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let query = balances::parse_query(&request)?;
 
         let report = self.0.player_balances(&query).await?;

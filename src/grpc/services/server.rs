@@ -27,7 +27,7 @@ impl ServerService for ServerApi {
         &self,
         request: Request<pb::ListDeckKeysRequest>,
     ) -> Result<Response<pb::ListDeckKeysResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let (after, size) =
             (convert::decode_key_token(&request.page_token), convert::parse_page_size(request.page_size)).all()?;
         Ok(tokens.issue_in(Response::new(convert::deck_keys_response(&self.0.deck_keys().await?, after, size))))

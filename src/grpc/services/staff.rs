@@ -203,7 +203,7 @@ impl StaffService for StaffApi {
         &self,
         request: Request<pb::ListStaffRecordsRequest>,
     ) -> Result<Response<pb::ListStaffRecordsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.dealer, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let (subject, size, before) = (
             staff::parse_subject(&request.subject),
             convert::parse_page_size(request.page_size),

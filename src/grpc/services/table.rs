@@ -103,7 +103,7 @@ impl TableService for TableApi {
         &self,
         request: Request<pb::ListTablesRequest>,
     ) -> Result<Response<pb::ListTablesResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let (filter, before, size) = (
             convert::parse_lobby_filter(&request),
             convert::decode_lobby_token(&request.page_token),

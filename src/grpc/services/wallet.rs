@@ -161,7 +161,7 @@ impl WalletService for WalletApi {
         &self,
         request: Request<pb::ListWalletsRequest>,
     ) -> Result<Response<pb::ListWalletsResponse>, Status> {
-        let (_, request, tokens) = authorise_list(&self.0, request).await?;
+        let (_, request, tokens) = authorise_list(request)?;
         let (filter, after, size) = (
             convert::parse_wallet_filter(&request),
             convert::decode_wallet_token(&request.page_token),
@@ -178,7 +178,7 @@ impl WalletService for WalletApi {
         &self,
         request: Request<pb::ListTransfersRequest>,
     ) -> Result<Response<pb::ListTransfersResponse>, Status> {
-        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
+        let (requester, request, tokens) = authorise_list(request)?;
         let (query, size) =
             (convert::parse_transfer_page(&request), convert::parse_page_size(request.page_size)).all()?;
         let ConvertedPage { stored, converted, next_token } =
@@ -204,7 +204,7 @@ impl WalletService for WalletApi {
         &self,
         request: Request<pb::ListPaymentsRequest>,
     ) -> Result<Response<pb::ListPaymentsResponse>, Status> {
-        let (requester, request, tokens) = authorise_list(&self.0, request).await?;
+        let (requester, request, tokens) = authorise_list(request)?;
         let caller = Some(request.caller_name.as_str()).filter(|name| !name.is_empty());
         if caller.is_some() && !requester.can_see_actors() {
             let message = "filtering by caller needs the role auditor or operator".to_owned();

@@ -113,9 +113,11 @@ impl PostgresStore {
     ///
     /// # Errors
     /// `NotMigrated` or `NewerFormat` if the schema version is incompatible. `Unreachable` or `Unusable` if the
-    /// connection fails. `Unusable` if the schema predates 0.1.0.
+    /// connection fails. `Unusable` if the schema predates 0.1.0, or dealers before 0.6.0 are not locked out.
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
-        PostgresStore::connect(settings, AlteredSchema::MayFail).await
+        let store = PostgresStore::connect(settings, AlteredSchema::MayFail).await?;
+        migrate::check_no_outdated_peer(&store.pool).await?;
+        Ok(store)
     }
 
     /// Opens the database for a subcommand that only reads. An altered schema does not prevent that, so that an audit

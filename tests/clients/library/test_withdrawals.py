@@ -114,17 +114,6 @@ class Withdrawals(unittest.TestCase):
 
             self.assertEqual(retried, razz.WithdrawResponse.FromString(booked))
 
-    def test_a_dealer_that_cannot_check_the_seq_yet_still_pays(self) -> None:
-        def refuse_seq(call: Any) -> None:
-            if self.attempts[-1].HasField("expected_seq"):
-                refuse(call, grpc.StatusCode.FAILED_PRECONDITION, "UPGRADE_NOT_FINISHED")
-
-        self.deposit(100)
-
-        self.behind_proxy(refuse_seq).withdraw(**self.wallet, amount=70)
-
-        self.assertEqual((self.balance(), len(self.attempts)), (30, 2))
-
     def test_concurrent_withdrawals_are_each_booked_once(self) -> None:
         client, count = self.client(SETUP["direct"]), 20
         self.deposit(count)

@@ -302,26 +302,6 @@ class Steps(DirectedRoom):
 
         self.assertTrue(moved)
 
-    @unittest.skipUnless(POSTGRES, "needs Postgres")
-    def test_a_tournament_that_an_unfinished_upgrade_stops_continues_after_it(self) -> None:
-        def finish_upgrade_and_restart() -> None:
-            with expecting("UPGRADE_NOT_FINISHED"):
-                main()
-                return
-            refusals.append(self.run_to_end(self.program, "migrate", "--finish", "--database", self.database))
-            crash()
-
-        main, refusals = director.main, []
-        self.use_postgres()
-        self.sql(self.database, "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11")
-        self.open()
-
-        with patch.object(director, "main", finish_upgrade_and_restart):
-            self.check_bubble(self.direct(4, BUBBLE, lambda *_: None))
-
-        self.assertEqual(len(refusals), 1)
-        self.assertTrue(all(table.settings.tournament.stops_in_outage for table in self.tables()))
-
     def play_seed(self, seed: int) -> None:
         dice, suspended = random.Random(seed), []
         seats = dice.randint(2, 4)

@@ -13,20 +13,12 @@ export type ApiError = { message: string; reason: string; metadata: Values; viol
 export type Edit = (error: ApiError) => ApiError;
 
 const DETAILS = "grpc-status-details-bin";
-const ADDED_KEYS = ["cause", "committed", "maxAmount", "missingMonth", "neededRoles"];
 
 /** A dealer with other wording. A description without a reason stays, because the console has to show it. */
 export const reworded: Edit = (error) => ({
   ...error,
   message: "error 42",
   violations: error.violations.map((it) => (it.reason ? { ...it, description: "error 42" } : it)),
-});
-
-/** A dealer that sends only the data that release 5ce6283 did. */
-export const older: Edit = (error) => ({
-  ...error,
-  metadata: Object.fromEntries(Object.entries(error.metadata).filter(([key]) => !ADDED_KEYS.includes(key))),
-  violations: error.violations.map((it) => ({ ...it, reason: "" })),
 });
 
 /** The values of a length-delimited protobuf field. The library does not export the schemas of google.rpc. */

@@ -164,26 +164,3 @@ async fn invalid_cut_is_rejected_and_hand_keeps_waiting(db: &TestDb) {
     assert!(server.total_chips().await >= 3 * DEPOSIT);
     server.stop().await;
 }
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn cut_time_is_rejected_until_upgrade_finishes() {
-    const NEW_TABLE: &str = "0198c0de-0000-7000-8000-0000000000b2";
-    let db = TestDb::postgres().await;
-    let from_release = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11";
-    support::database::run(&db.url(), from_release).await;
-    let mut server = TestServer::with_store(db.store().await).await;
-    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    let calls = || {
-        [change!(tables.create_table(create(NEW_TABLE, cut_time(100)))), change!(tables.update_table(enable_cuts()))]
-    };
-
-    check_all(&mut server, calls().map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "cut_time needs"))).into()).await;
-
-    let finish = || support::command::run(&["migrate", "--finish", "--database", &db.url()]);
-    assert_eq!(tokio::task::block_in_place(finish).code, Some(0));
-    for call in calls() {
-        call.send(&server, &fresh_id()).await.expect(call.name);
-    }
-    server.stop().await;
-}

@@ -144,26 +144,3 @@ async fn log_and_audit_calls_reject_invalid_fields() {
     check_all(&mut server, rows).await;
     server.stop().await;
 }
-
-#[tokio::test]
-#[ignore = "needs Postgres: tests/run"]
-async fn quiet_deck_opening_is_rejected_during_an_upgrade() {
-    let db = TestDb::postgres().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2").await;
-    let (mut server, hand) = start_with_open_hand(&db).await;
-    server.client.dealer.void_hand(void(&hand, "misdeal")).await.expect("voided");
-    sign_log(&server).await;
-
-    let quiet = Some(pb::OpenDeckOptions { quiet: true, request_id: fresh_id(), ..open_deck_options() });
-    let too_early = || refusal!("UPGRADE_NOT_FINISHED", "a quiet opening needs", "migrate --finish");
-    let rows = vec![
-        (change!(audits.open_deck(pb::OpenDeckRequest { quiet: true, ..open_deck(&hand) })), too_early()),
-        (read!(log.get_evidence(pb::GetEvidenceRequest { open_deck: quiet, ..evidence(&hand, "") })), too_early()),
-    ];
-    check_all(&mut server, rows).await;
-
-    let listed = server.client.audits.list_deck_openings(pb::ListDeckOpeningsRequest::default()).await.expect("a list");
-    assert_eq!(listed.into_inner(), pb::ListDeckOpeningsResponse::default(), "no opening, and no quiet ones yet");
-    server.client.audits.open_deck(open_deck(&hand)).await.expect("an opening that older dealers can read");
-    server.stop().await;
-}

@@ -100,34 +100,3 @@ async fn payment_is_returned_and_found_by_its_request_id(db: &TestDb) {
     check_all(&mut server, rows.into()).await;
     server.stop().await;
 }
-
-/// An older dealer would ignore the new fields, and would reject a page token that is bound to its list.
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn new_fields_and_page_tokens_wait_until_upgrade_finishes() {
-    let db = TestDb::postgres().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 20").await;
-    let mut server = TestServer::with_store(db.store().await).await;
-    server.client.wallets.deposit(deposit_at(None, "old", 100)).await.expect("booked");
-    server.client.wallets.deposit(deposit_at(Some(0), "old", 100)).await.expect("a retry of what an old dealer booked");
-
-    let calls = [
-        change!(wallets.deposit(deposit_at(Some(1), "", 1))),
-        change!(wallets.withdraw(withdraw_at(Some(1), "", 1))),
-        read!(wallets.list_transfers(lookup("old"))),
-    ];
-    check_all(&mut server, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
-
-    let page = pb::ListTransfersRequest { page_size: 1, ..lookup("") };
-    let old = server.client.wallets.list_transfers(page.clone()).await.expect("a page").into_inner().next_page_token;
-    assert_eq!(old, "x0000000000000001");
-
-    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    assert_eq!(list(&mut server, lookup("old")).await.len(), 1);
-    assert_ne!(
-        server.client.wallets.list_transfers(page.clone()).await.expect("a page").get_ref().next_page_token,
-        old
-    );
-    assert_eq!(list(&mut server, pb::ListTransfersRequest { page_token: old, ..page }).await, []);
-    server.stop().await;
-}

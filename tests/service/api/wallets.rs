@@ -216,13 +216,14 @@ async fn wallet_calls_reject_invalid_fields() {
     server.stop().await;
 }
 
-/// An older dealer ignores these fields, so it would book play money as cash, for example.
+/// Format 4 stands in for the next new format. No store opens with so old a number, so the test lowers it afterwards.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn new_features_are_rejected_until_upgrade_finishes() {
     let db = TestDb::postgres().await;
+    let store = db.store().await;
     run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 6").await;
-    let mut server = TestServer::with_store(db.store().await).await;
+    let mut server = TestServer::with_store(store).await;
     server.seat_three(pb::RulesPreset::Pokerstars, true).await;
     server.deposit(4, 500).await;
     server.deal().await;

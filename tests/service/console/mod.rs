@@ -5,7 +5,6 @@ mod connections;
 mod home;
 mod slow_reports;
 mod start;
-mod upgrade;
 
 use std::fs::{self, File};
 use std::net::SocketAddr;

@@ -62,51 +62,6 @@ async fn player_removed_by_platform_cannot_cancel_the_removal(db: &TestDb) {
     db.reconcile().await;
 }
 
-/// Returns the rules revision of a hand, and the newest record format among the records of the hand and its table.
-async fn revision_and_format(dealer: &TestDealer, hand: u64) -> (u32, u32) {
-    let Event::HandOpened(opening) = &dealer.hand_records(hand).await[0].events[0] else { panic!("no opening") };
-    let id = dealer.store.hand_id(TABLE, hand).await.expect("read").expect("a hand");
-    let of_hand = dealer.store.hand(id).await.expect("read").records;
-    let of_hand = of_hand.iter().map(|it| pb::HandRecord::decode(&it.bytes[..]).expect("a record").format);
-    let of_table = dealer.store.table_records(TABLE, Seq(0), 100).await.expect("read");
-    let of_table = of_table.iter().map(|it| pb::TableRecord::decode(&it.record.bytes[..]).expect("a record").format);
-    (opening.rules_revision, of_hand.chain(of_table).max().expect("records"))
-}
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn new_rules_apply_to_hands_dealt_after_upgrade_is_finished() {
-    let db = TestDb::postgres().await;
-    let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 1";
-    run(&db.url(), as_after_an_upgrade).await;
-    let migrate = |more: &[&str]| {
-        let ended = command::run(&[&["migrate", "--database", &db.url()], more].concat());
-        assert_eq!(ended.code, Some(0), "{}", ended.err);
-        ended.out
-    };
-    assert!(migrate(&[]).contains("run `razz-dealer migrate --finish`"));
-
-    let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
-    assert_eq!(run_steps(&mut dealer, "platform:leave player:in").await, (0, false), "as an old dealer does");
-    let open = dealer.deal().await;
-
-    assert!(migrate(&["--finish"]).contains("finished"));
-    dealer.play_out(open).await;
-    dealer.play(TableRequest::Settle { hand: 2 }).await.expect("settled");
-    for hand in [1, 2] {
-        assert_eq!(revision_and_format(&dealer, hand).await, (1, 1), "hand {hand} was dealt before the finish");
-    }
-
-    dealer.play_hand().await;
-    assert_eq!(revision_and_format(&dealer, 3).await, (2, 2));
-    assert_eq!(run_steps(&mut dealer, "platform:leave player:in").await, (1, true));
-
-    assert!(migrate(&["--finish"]).contains("finished") && !migrate(&[]).contains("--finish"), "it stays finished");
-
-    dealer.close().await;
-    db.reconcile().await;
-}
-
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn actions_never_query_the_upgrade_status() {

@@ -163,32 +163,3 @@ async fn public_deck_opening_cannot_reuse_a_quiet_openings_request_id() {
     assert_eq!(formats, [quiet_format, public_format]);
     dealer.close().await;
 }
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn quiet_deck_opening_is_rejected_until_upgrade_is_finished() {
-    let db = TestDb::postgres().await;
-    // Dealers as old as schema 2 may use the database, until `migrate --finish` raises this number.
-    let as_after_an_upgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 2";
-    run(&db.url(), as_after_an_upgrade).await;
-    let dealer = TestDealer::with_table(&db, settings(), 2).await;
-    let hand = dealer.deal().await.id.to_string();
-    dealer.play(TableRequest::Void { hand: 1, reason: "over".into() }).await.expect("voided");
-    let before = dealer.table_records().await;
-
-    let refused = tonic::Status::from(dealer.change(quiet_opening()).await.expect_err("older dealers may still serve"));
-    assert_eq!(razz_dealer::client::reason(&refused), "UPGRADE_NOT_FINISHED");
-    assert!(refused.message().contains("migrate --finish"), "{refused}");
-
-    // The command must not even send the request, because its next call could reach an older dealer.
-    let serve = db.serve();
-    let show = ["show", &hand, "--connect", &serve.addr().to_string(), "--open", "--reason", "collusion", "--quiet"];
-    let shown = command::run(&show);
-    assert!(shown.code == Some(2) && shown.err.contains("migrate --finish"), "{}", shown.err);
-    assert_eq!(dealer.table_records().await, before);
-
-    assert_eq!(command::run(&["migrate", "--database", &db.url(), "--finish"]).code, Some(0));
-    open_quietly(&dealer).await;
-    assert_eq!(dealer.table_records().await.len(), before.len() + 1);
-    dealer.close().await;
-}

@@ -126,38 +126,3 @@ async fn concurrent_case_changes_at_two_dealers_stay_consistent() {
     shut_down(members).await;
     assert_eq!(count_deadlocks(&fleet).await, 0);
 }
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn case_ids_are_rejected_until_upgrade_from_schema_19_is_finished() {
-    let db = TestDb::postgres().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 19").await;
-    let mut server = TestServer::with_store(db.store().await).await;
-    server.seat_three(pb::RulesPreset::Club, true).await;
-
-    // Only the shared case, whose ID is empty, can be changed.
-    for to in [Open, Ended, Blocking] {
-        assert_eq!(error_reason(set_case_status(server.client.clone(), "", to).await), "");
-        assert_eq!(error_reason(set_case_status(server.client.clone(), "card", to).await), "UPGRADE_NOT_FINISHED");
-    }
-
-    // A suspension without an ID uses the shared case, but never replaces one there.
-    server.client.staff.suspend_player(suspend(2)).await.expect("the first suspension");
-    assert_eq!(error_reason(server.client.staff.suspend_player(suspend(2)).await), "UPGRADE_NOT_FINISHED");
-
-    // Everything else that schema 19 supports keeps working.
-    let unknown = pb::SuspendPlayerRequest { allow_no_wallet: true, ..suspend(9) };
-    server.client.staff.suspend_player(unknown).await.expect("old dealers obey this too");
-    server.client.staff.restore_tokens(restore("ann")).await.expect("another kind of staff record");
-    let settings = pb::TableSettings { self_service: true, time_to_act: ONE_HOUR, ..Default::default() };
-    server
-        .client
-        .tables
-        .update_table(update(settings, &["self_service", "time_to_act"]))
-        .await
-        .expect("record format 5");
-
-    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    assert_eq!(set_case_status(server.client.clone(), "card", Open).await.expect("a second case").len(), 2);
-    server.stop().await;
-}

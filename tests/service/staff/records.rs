@@ -64,31 +64,3 @@ async fn each_valid_staff_request_is_recorded_once(db: &TestDb) {
     assert_eq!(records(&mut server.client, &first.player_id).await, [all[0].clone(), record.expect("a record")]);
     server.stop().await;
 }
-
-/// An older dealer would ignore these records, and so would still seat the player and accept the token.
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn staff_requests_are_rejected_until_upgrade_finishes() {
-    let db = TestDb::postgres().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 11").await;
-    let mut server = TestServer::with_store(db.store().await).await;
-    server.seat_three(pb::RulesPreset::Club, true).await;
-
-    let calls = [
-        change!(staff.suspend_player(suspend(1))),
-        change!(staff.reinstate_player(reinstate(1))),
-        change!(staff.revoke_tokens(revoke("ann"))),
-        change!(staff.restore_tokens(restore("ann"))),
-        change!(tables.update_table(update(pb::TableSettings::default(), &["guests.player_ids"]))),
-        change!(tables.update_table(update(
-            pb::TableSettings { self_service: true, time_to_act: ONE_HOUR, ..Default::default() },
-            &["self_service", "time_to_act"]
-        ))),
-    ];
-    check_all(&mut server, calls.map(|call| (call, refusal!("UPGRADE_NOT_FINISHED", "--finish"))).into()).await;
-    assert_eq!(records(&mut server.client, "").await, []);
-
-    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    assert_eq!(error_reason(server.client.staff.suspend_player(suspend(1)).await), "");
-    server.stop().await;
-}

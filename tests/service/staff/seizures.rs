@@ -187,22 +187,6 @@ async fn seizure_takes_no_chips_if_its_staff_record_fails(db: &TestDb) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn seizure_is_rejected_until_upgrade_finishes() {
-    let db = TestDb::postgres().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 22").await;
-    let mut server = start_server(&db).await;
-    fund_and_freeze(&mut server.client).await;
-
-    let before = error_reason(server.client.staff.seize_chips(seize(BALANCE)).await);
-    assert_eq!(support::command::run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    let after = error_reason(server.client.staff.seize_chips(seize(BALANCE)).await);
-
-    assert_eq!([before, after], ["UPGRADE_NOT_FINISHED", ""]);
-    server.stop().await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
 async fn withdrawals_that_race_with_seizures_on_two_dealers_stay_blocked() {
     const ROUNDS: i64 = 10;
     const AMOUNT: i64 = 100;

@@ -118,21 +118,3 @@ async fn recover_stops_play_before_a_dealer_starts(db: &TestDb) {
     assert!(recover(db, &stop).out.starts_with("staff record 1: play goes on, because it was resumed"));
     assert!(recover(db, &["--stop-play"]).out.starts_with("staff record 3: play is stopped"));
 }
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn stop_is_rejected_until_the_upgrade_finishes() {
-    let db = TestDb::postgres().await;
-    let downgrade = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 21";
-    database::run(&db.url(), downgrade).await;
-    let mut server = serve_three_players(&db).await;
-
-    assert_eq!(error_reason(server.client.staff.stop_play(stop_play()).await), "UPGRADE_NOT_FINISHED");
-    assert_eq!(error_reason(server.client.staff.resume_play(resume_play()).await), "UPGRADE_NOT_FINISHED");
-    let refused = recover(&db, &["--stop-play"]);
-    assert!(refused.code == Some(2) && refused.err.contains("migrate --finish"), "{}", refused.err);
-
-    assert_eq!(run(&["migrate", "--finish", "--database", &db.url()]).code, Some(0));
-    server.client.staff.stop_play(stop_play()).await.expect("stopped");
-    server.stop().await;
-}

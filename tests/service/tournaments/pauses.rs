@@ -217,32 +217,3 @@ async fn outage_never_undoes_a_level_already_in_play() {
         server.stop().await;
     }
 }
-
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn stopping_the_clock_is_rejected_until_upgrade_finishes() {
-    let db = TestDb::postgres().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 17").await;
-    let mut server = serve_without_jobs(&db).await;
-    create_unchecked(&server, "old", cup_settings(1, false), turn_off_stops_in_outage).await;
-    for number in [1, 2] {
-        let chips = pb::DepositRequest { currency: "cup".to_owned(), ..deposit(number, 1500) };
-        server.client.wallets.deposit(chips).await.expect("chips");
-        super::seat_player(&mut server.client, TABLE, number).await;
-    }
-    server.deal().await;
-
-    let tables = &mut server.client.tables;
-    let staff = &mut server.client.staff;
-    for refusal in [
-        staff.pause_tournament(pause(TABLE)).await.err(),
-        staff.resume_tournament(resume(TABLE)).await.err(),
-        tables.create_table(create(SECOND_TABLE, cup_settings(1, true))).await.err(),
-        tables.update_table(update(cup_settings(1, true), &["tournament.stops_in_outage"])).await.err(),
-    ] {
-        assert_eq!(reason(&refusal.expect("refused")), "UPGRADE_NOT_FINISHED");
-    }
-
-    assert_eq!(super::outages::count_clocks(&db, "true").await, 0);
-    server.stop().await;
-}

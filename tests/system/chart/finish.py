@@ -9,7 +9,7 @@ import time
 from node import Node, start_node
 from support import BINARY, FREE_PORTS, PATIENCE, background, pod_templates, render, run, wait_until
 
-REOPEN = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN 1"
+REOPEN = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN 23"
 WAIT = "RAZZ_WAIT_FOR_OLD_DEALERS"
 
 

@@ -69,7 +69,7 @@ class HandForHand:
         """Prepares hand-for-hand play. Nothing changes at the dealer until `begin`.
 
         table_ids: All of the tournament's tables, including closed ones, since staff can pause it through any table.
-        stops_clock: Whether to pause the clock. Pass False if the dealers cannot pause yet; the levels keep running.
+        stops_clock: Whether to pause the clock. With False, the levels keep running.
         """
         self.dealer, self.deal_after = dealer, deal_after
         self._pauses = Pauses(dealer, table_ids) if stops_clock else None

@@ -119,19 +119,11 @@ class Records:
         return False
 
 
-def search_transfers(dealer: Dealer, player: str, request_id: str) -> Iterable[razz.Transfer]:
-    """Returns the player's transfers with this key. Older dealers cannot search, and return the whole wallet."""
-    with expecting("UPGRADE_NOT_FINISHED"):
-        return list(dealer.each.list_transfers(player_id=player, request_id=request_id))
-    return dealer.each.list_transfers(player_id=player)
-
-
 def payments_with_key(dealer: Dealer, player: str, key: str) -> Iterator[razz.Transfer]:
     """Yields the player's payments with the idempotency keys KEY, KEY~2 and so on."""
     for number in count(1):
         request_id = key if number == 1 else f"{key}~{number}"
-        listed = search_transfers(dealer, player, request_id)
-        found = [transfer for transfer in listed if transfer.request_id == request_id and not transfer.table_id]
+        found = list(dealer.each.list_transfers(player_id=player, request_id=request_id))
         if not found:
             return
         yield from found

@@ -4,7 +4,7 @@ import sys
 import time
 from collections.abc import Callable, Iterable
 
-from .connection import Dealer, expecting
+from .connection import Dealer
 from .hand_for_hand import PAUSED, Pauses
 
 
@@ -25,12 +25,11 @@ class WaitReport:
             return
 
         awaited = "the next hand to end"
-        with expecting("METHOD_NOT_FOUND", "UPGRADE_NOT_FINISHED"):
-            pause = Pauses(self._dealer, self._table_ids()).latest_by_staff
-            if pause.kind == PAUSED:
-                awaited = f"`razz-dealer resume`, because staff have paused it: {pause.reason}"
-            if self._dealer.get_server_info().play_stopped:
-                awaited = "`razz-dealer resume-play`, because play is stopped"
+        pause = Pauses(self._dealer, self._table_ids()).latest_by_staff
+        if pause.kind == PAUSED:
+            awaited = f"`razz-dealer resume`, because staff have paused it: {pause.reason}"
+        if self._dealer.get_server_info().play_stopped:
+            awaited = "`razz-dealer resume-play`, because play is stopped"
 
         if awaited != self._awaited:
             print(f"{self._name} waits for {awaited}", file=sys.stderr)

@@ -238,7 +238,6 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
 
     let mut output = args.open_output()?;
     let mut counts = Counts::default();
-    let mut is_empty = true;
 
     let explain = |status| client::explain_connection_loss(status, &args.connect);
     let mut client = args.access.connect(&args.connect).await?;
@@ -250,20 +249,12 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
             Ok(None) => break None,
             Err(status) => break Some(status),
         };
-        // An older service ignores the currency filter, and its hands would be mistaken for the requested ones.
-        anyhow::ensure!(
-            part.currency == args.currency_name(),
-            "the service at {} is too old to support currencies: upgrade it, or use --database",
-            args.connect
-        );
-
         let is_pipe_open = output.append(&part.text)?;
         if !is_pipe_open {
             return Ok(CLEAN);
         }
         counts.written += usize::try_from(part.hand_count).unwrap_or_default();
         counts.voided += usize::try_from(part.omitted_voided_count).unwrap_or_default();
-        is_empty = false;
     };
 
     if let Some(status) = failure {
@@ -275,9 +266,6 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
             counts.damaged += 1;
         }
         warn(status.message());
-    } else if is_empty {
-        // An older service sends nothing if there are no hands, so write the header here.
-        output.append(&ExportFormat::from(args.format).file_header(&args.currencies()))?;
     }
 
     if args.may_omit_currencies()

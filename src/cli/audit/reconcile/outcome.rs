@@ -32,7 +32,7 @@ pub(super) struct CheckOutcome {
     pub warnings: Vec<String>,
     /// The `pb::WarningCode` of each entry of `warnings`.
     pub warning_codes: Vec<i32>,
-    /// The number of warnings for each code. Empty only if the service is too old to send codes.
+    /// The number of warnings for each code.
     pub warning_counts: Vec<pb::WarningCount>,
     /// Empty without `--fail-on-warnings`.
     pub serious_warnings: SeriousWarnings,
@@ -207,8 +207,7 @@ impl CheckOutcome {
         Ok(())
     }
 
-    /// Adds a finding if a service left decks unopened. It follows from the summary, because an older service would
-    /// ignore a new field in the request.
+    /// Adds a finding if a service left decks unopened.
     pub fn report_unopened_decks(&mut self, summary: &mut pb::ReconcileSummary) {
         let unopened = summary.coverage.map_or(0, |coverage| summary.hand_count - coverage.opened_deck_count);
         if unopened > 0 {
@@ -322,8 +321,6 @@ impl CheckOutcome {
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let coverage = self.summary.coverage.unwrap_or_default();
 
-        // For an older service, both fields are null, because empty ones would claim that there are no such warnings.
-        let has_codes = !self.warning_counts.is_empty();
         let codes: Vec<String> = self.warning_codes.iter().copied().map(warning_code_name).collect();
         let mut counts = BTreeMap::<String, i64>::new();
         for entry in &self.warning_counts {
@@ -351,9 +348,9 @@ impl CheckOutcome {
             "leaves_in_reports": coverage.report_leaf_count,
             "seed_window": coverage.seed_window,
             "warnings": self.warnings,
-            "warning_codes": has_codes.then_some(codes),
+            "warning_codes": codes,
             "warning_count": coverage.warning_count,
-            "warning_counts": has_codes.then_some(counts),
+            "warning_counts": counts,
             "not_checked": not_checked,
         });
 

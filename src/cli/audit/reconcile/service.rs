@@ -37,7 +37,8 @@ pub(super) async fn check_via_service(
     // Print the findings so far, even if the stream failed.
     outcome.print_findings(options.args.json);
     let summary = match result {
-        Ok(summary) => summary.context("the service ended the check without a summary")?,
+        // Without its coverage, a summary does not say what was checked.
+        Ok(summary) => summary.filter(|it| it.coverage.is_some()).context("the service sent no complete summary")?,
         Err(error) => return explain_failure(error, &outcome),
     };
 
@@ -48,15 +49,8 @@ pub(super) async fn check_via_service(
     let code = outcome.print_summary(&options.args, checkpoints, check_decks);
     outcome.ensure_keys_fit(check_decks)?;
 
-    // An older service ignores unknown request fields. Detect that, because exit code 0 would otherwise claim success
-    // for checks that never ran.
-    let is_false_success = has_ignored_checks(&outcome, options, checkpoints) && outcome.findings.is_empty();
-    anyhow::ensure!(
-        !is_false_success,
-        "the service at {address} is too old to check checkpoints or decks: upgrade it, or use --database"
-    );
     if outcome.findings.is_empty() {
-        let cause = "the service is too old, or they do not fit into one request: use --database";
+        let cause = "they do not fit into one request: use --database";
         checkpoints.ensure_check_can_pass(&outcome.summary, cause)?;
     }
     Ok(outcome.serious_warnings.report(code))
@@ -90,13 +84,4 @@ async fn read_until_summary(
         outcome.warning_codes.extend(response.warning_codes);
     }
     Ok(None)
-}
-
-/// Whether the service has skipped the requested checks of the checkpoints or the decks.
-fn has_ignored_checks(outcome: &CheckOutcome, options: &Options, checkpoints: &Checkpoints) -> bool {
-    let compared_checkpoints = outcome.summary.coverage.map_or(0, |coverage| coverage.checkpoint_count);
-    let has_ignored_checkpoints = compared_checkpoints == 0 && !checkpoints.verified.is_empty();
-    let has_ignored_decks =
-        outcome.summary.coverage.is_none() && (options.decks.is_demanded() || options.typed.key_file);
-    has_ignored_checkpoints || has_ignored_decks
 }

@@ -239,6 +239,20 @@ pub(super) fn oldest_dealer_query() -> TypedQuery<(i64,)> {
     sqlx::query_as("SELECT razz_oldest_dealer()")
 }
 
+/// The oldest schema whose dealers obey and keep everything that this build stores before `migrate --finish`. A gate
+/// for a new feature is deleted one release after it arrives, and this number then rises to that feature's schema.
+const OLDEST_PEER: i64 = 23;
+
+/// Checks that no dealer may use the database that would ignore what this build stores, such as a suspension.
+pub(super) async fn check_no_outdated_peer(pool: &Arc<Pool>) -> Result<(), StoreError> {
+    if pool.read(oldest_dealer_query).await?.pop().is_some_and(|(oldest,)| oldest >= OLDEST_PEER) {
+        return Ok(());
+    }
+    let why = "dealers before 0.6.0 may still use it, and they would ignore what this version stores. Stop them, and \
+               run `razz-dealer migrate --finish` as the schema's owner";
+    Err(StoreError::Unusable(why.to_owned()))
+}
+
 /// Checks that this build may use a newer schema.
 fn check_newer_schema_is_usable(found: i64, oldest: i64) -> Result<(), StoreError> {
     let known = migrations::newest_version(&MIGRATIONS);

@@ -237,5 +237,5 @@ async fn service_that_ignores_the_alarm_does_not_pass() {
     let options = ["--checkpoint", &path, "--verifier-key", &signer(1).verifier().to_string()];
     let ended = reconcile_with_response(pb::ReconcileResponse { summary, ..Default::default() }, &options).await;
 
-    assert_exit(&ended, 2, &["not checked: 1 checkpoint from fork alarms", "because the service is too old"]);
+    assert_exit(&ended, 2, &["not checked: 1 checkpoint from fork alarms", "were not compared"]);
 }

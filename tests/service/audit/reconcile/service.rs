@@ -101,12 +101,11 @@ async fn reconcile_fails_if_an_explicit_key_file_is_unreadable() {
 
 type ReconcileResult = Result<pb::ReconcileResponse, Status>;
 
-/// A mock service that ignores the request, just as release 0.1.0 ignores newer fields. The test supplies the
-/// responses.
-struct OldAuditService(mpsc::UnboundedSender<mpsc::Sender<ReconcileResult>>);
+/// A mock service that ignores the request. The test supplies the responses.
+struct MockAuditService(mpsc::UnboundedSender<mpsc::Sender<ReconcileResult>>);
 
 #[tonic::async_trait]
-impl AuditService for OldAuditService {
+impl AuditService for MockAuditService {
     type ReconcileStream = ReceiverStream<ReconcileResult>;
 
     async fn open_deck(&self, _: Request<pb::OpenDeckRequest>) -> Result<Response<pb::OpenDeckResponse>, Status> {
@@ -141,21 +140,21 @@ impl AuditService for OldAuditService {
     }
 }
 
-/// Starts an [`OldAuditService`]. Returns its address, and for each call a sender of the responses.
-fn start_old_service() -> (String, mpsc::UnboundedReceiver<mpsc::Sender<ReconcileResult>>) {
+/// Starts a [`MockAuditService`]. Returns its address, and for each call a sender of the responses.
+fn start_mock_service() -> (String, mpsc::UnboundedReceiver<mpsc::Sender<ReconcileResult>>) {
     let incoming = TcpIncoming::bind("127.0.0.1:0".parse().expect("an address")).expect("a port");
     let address = incoming.local_addr().expect("an address").to_string();
     let (sender, calls) = mpsc::unbounded_channel();
     tokio::spawn(
         tonic::transport::Server::builder()
-            .serve_with_incoming(AuditServiceServer::new(OldAuditService(sender)), incoming),
+            .serve_with_incoming(AuditServiceServer::new(MockAuditService(sender)), incoming),
     );
     (address, calls)
 }
 
 /// Runs `reconcile --connect` with `options` against a service that answers with `response`.
 pub async fn reconcile_with_response(response: pb::ReconcileResponse, options: &[&str]) -> RunOutput {
-    let (address, mut calls) = start_old_service();
+    let (address, mut calls) = start_mock_service();
     let process = Process::spawn(command(&[&["reconcile", "--connect", &address], options].concat()));
     let responses = calls.recv().with_timeout("a call").await.expect("a call");
     responses.send(Ok(response)).await.expect("sent");
@@ -163,14 +162,9 @@ pub async fn reconcile_with_response(response: pb::ReconcileResponse, options: &
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn reconcile_lists_checks_that_an_older_dealer_skips() {
-    let (address, mut calls) = start_old_service();
-    let folder = tempfile::tempdir().expect("a folder");
-    let checkpoint =
-        write_file(folder.path(), "kept", &Checkpoint::sign(Head::default(), &[signer(1)]).expect("a note"));
-    let key = signer(1).verifier().to_string();
-    let mut command =
-        command(&["reconcile", "--connect", &address, "--checkpoint", &checkpoint, "--verifier-key", &key]);
+async fn reconcile_shows_progress_and_needs_the_coverage_to_pass() {
+    let (address, mut calls) = start_mock_service();
+    let mut command = command(&["reconcile", "--connect", &address]);
     // Progress is printed only to the log of a service.
     command.env("KUBERNETES_SERVICE_HOST", "127.0.0.1");
     let mut child = command.spawn().expect("the command starts");
@@ -183,10 +177,8 @@ async fn reconcile_lists_checks_that_an_older_dealer_skips() {
 
     let last = pb::ReconcileResponse { summary: Some(pb::ReconcileSummary::default()), ..progress };
     responses.send(Ok(last)).await.expect("sent");
-    assert!(errors.any(|line| line.contains("too old to check checkpoints")));
+    assert!(errors.any(|line| line.contains("no complete summary")));
 
     let ended = Process::from(child).finish(TIMEOUT);
-    assert_eq!(ended.code, Some(2));
-    assert!(ended.out.starts_with("not checked: the log, checkpoints and decks"));
-    assert!(ended.out.contains("not checked: actors, time-outs, scripted decks, and the columns of lists"));
+    assert_eq!((ended.code, ended.out.as_str()), (Some(2), ""));
 }

@@ -140,7 +140,7 @@ async fn warning_about_a_record_fails_one_run_of_a_state_file() {
 #[tokio::test(flavor = "multi_thread")]
 async fn part_that_was_not_checked_fails_on_warnings() {
     let count = pb::WarningCount { code: pb::WarningCode::SchemaNotChecked.into(), count: 1 };
-    let summary = Some(pb::ReconcileSummary::default());
+    let summary = Some(empty_summary());
     let response = pb::ReconcileResponse { summary, warning_counts: vec![count], ..pb::ReconcileResponse::default() };
 
     let ended = reconcile_with_response(response, &["--fail-on-warnings"]).await;
@@ -186,24 +186,21 @@ async fn warnings_beyond_the_cap_are_counted_directly_by_a_service_and_by_the_li
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn service_of_another_version_gets_no_counts_that_it_did_not_send() {
-    let newer_counts = vec![pb::WarningCount { code: 998, count: 1 }, pb::WarningCount { code: 999, count: 2 }];
+async fn warning_codes_of_a_newer_service_are_counted_as_unknown() {
+    let response = pb::ReconcileResponse {
+        summary: Some(empty_summary()),
+        warnings: vec!["something is odd".to_owned()],
+        warning_codes: vec![999],
+        warning_counts: vec![pb::WarningCount { code: 998, count: 1 }, pb::WarningCount { code: 999, count: 2 }],
+        ..pb::ReconcileResponse::default()
+    };
 
-    // Each case has the codes and counts that the service sends, and the same two in the JSON.
-    for (warning_codes, warning_counts, expected) in
-        [(vec![], vec![], json!([null, null])), (vec![999], newer_counts, json!([["unknown"], {"unknown": 3}]))]
-    {
-        let response = pb::ReconcileResponse {
-            summary: Some(pb::ReconcileSummary::default()),
-            warnings: vec!["something is odd".to_owned()],
-            warning_codes,
-            warning_counts,
-            ..pb::ReconcileResponse::default()
-        };
+    let summary = summary_of(&reconcile_with_response(response, &["--json"]).await);
 
-        let summary = summary_of(&reconcile_with_response(response, &["--json"]).await);
+    assert_eq!(json!([summary["warning_codes"], summary["warning_counts"]]), json!([["unknown"], {"unknown": 3}]));
+    assert_eq!(summary["warnings"], json!(["something is odd"]));
+}
 
-        assert_eq!(json!([summary["warning_codes"], summary["warning_counts"]]), expected);
-        assert_eq!(summary["warnings"], json!(["something is odd"]));
-    }
+fn empty_summary() -> pb::ReconcileSummary {
+    pb::ReconcileSummary { coverage: Some(pb::ReconcileCoverage::default()), ..pb::ReconcileSummary::default() }
 }

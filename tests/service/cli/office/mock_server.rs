@@ -138,16 +138,6 @@ async fn error_explains_when_dealer_is_too_old() {
         let office = start_mock::<(), ()>(move |()| Err(status.clone()));
         assert_contains(&office.run("report rake", 2).err, &["too old for this command"]);
     }
-
-    // An empty table has the same encoding as an empty hand, so this response serves both lists.
-    let tables = vec![pb::TableSummary::default()];
-    let office = start_mock(move |(): ()| Ok(pb::ListTablesResponse { tables: tables.clone(), ..Default::default() }));
-    for list in ["tables", "hands"] {
-        office.run(list, 0);
-        let ended = office.run(&format!("{list} --currency play --csv"), 2);
-        assert_contains(&ended.err, &["too old to support currencies"]);
-        assert_eq!(ended.out, "");
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

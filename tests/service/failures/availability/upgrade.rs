@@ -74,6 +74,34 @@ async fn old_dealers_keep_serving_during_compatible_migration() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn nothing_is_written_while_a_dealer_that_would_ignore_it_may_run() {
+    let fleet = Fleet::create().await;
+    let (url, key) = (fleet.database.owner_url(), fleet.key_file());
+    let allow = async |schema: i64| {
+        let function = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN";
+        run(&url, &format!("{function} {schema}")).await;
+    };
+    let with_database = |args: &[&str]| command::run(&[args, &["--database", &url]].concat());
+
+    for schema in [1, 11, 22] {
+        allow(schema).await;
+        for args in [&["serve", "--listen", "127.0.0.1:0", "--key-file", &key][..], &["recover", "--stop-play"]] {
+            let refused = with_database(args);
+            assert!(refused.code == Some(2) && refused.err.contains("migrate --finish"), "{args:?}: {}", refused.err);
+        }
+        assert_eq!(with_database(&["reconcile"]).code, Some(0), "a reader still opens it");
+    }
+
+    assert_eq!(with_database(&["migrate", "--finish"]).code, Some(0));
+    stop_unheld(fleet.serve());
+
+    // A rolling upgrade from the previous release is still possible.
+    allow(23).await;
+    stop_unheld(fleet.serve());
+}
+
 /// Appends a table record in a newer format, as a newer dealer would.
 async fn add_newer_record(fleet: &Fleet, table: &SixMaxTable) {
     let store = fleet.database.store().await;

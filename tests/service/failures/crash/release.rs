@@ -18,11 +18,6 @@ use tokio::task::block_in_place;
 
 use crate::staff::{error_reason, reinstate, revoke, suspend};
 
-/// The schema version of the first release with staff records.
-const STAFF_SCHEMA: i64 = 19;
-/// The schema version of the first release with suspension cases.
-const CASES_SCHEMA: i64 = 20;
-
 type Version = fn(&[&str]) -> Command;
 
 fn release(args: &[&str]) -> Command {
@@ -40,14 +35,9 @@ fn expect_success(fleet: &Fleet, version: Version, args: &[&str]) {
     print!("{}", ended.out);
 }
 
-/// Counts the hands whose first record has format 1, and those with format 2. The format is the record's second byte.
-async fn hands_by_format(fleet: &Fleet) -> (i64, i64) {
+async fn count_hands(fleet: &Fleet) -> i64 {
     let mut conn = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
-    let sql = "SELECT count(*) FILTER (WHERE get_byte(bytes, 1) = 1), count(*) FILTER (WHERE get_byte(bytes, 1) = 2) \
-               FROM hand_records WHERE seq = 1";
-    let counts = sqlx::query_as(sql).fetch_one(&mut conn).await.expect("the counts");
-    conn.close().await.expect("closed");
-    counts
+    sqlx::query_scalar("SELECT count(*) FROM hands").fetch_one(&mut conn).await.expect("the count")
 }
 
 /// Returns the oldest schema version whose dealers may serve this database.
@@ -58,10 +48,9 @@ async fn oldest_allowed_schema(fleet: &Fleet) -> i64 {
 
 /// Waits until 24 more hands have been dealt.
 async fn wait_for_more_hands(fleet: &Fleet, load: &mut Process) {
-    let (old, new) = hands_by_format(fleet).await;
+    let before = count_hands(fleet).await;
     eventually("24 more hands", async || {
-        let (old_now, new_now) = hands_by_format(fleet).await;
-        let are_dealt = old_now + new_now >= old + new + 24;
+        let are_dealt = count_hands(fleet).await >= before + 24;
         assert!(are_dealt || load.is_running(), "the load has ended before the upgrade");
         are_dealt
     })
@@ -70,12 +59,8 @@ async fn wait_for_more_hands(fleet: &Fleet, load: &mut Process) {
 
 /// Checks that the staff calls which the release supports work on each dealer, and that the other dealer enforces their
 /// effects and recognises their retries. Returns the requests that created wallet and table records.
-async fn check_staff_calls(release_schema: i64, dealers: [&ServeProcess; 2]) -> BTreeSet<journal::JournalEntry> {
+async fn check_staff_calls(dealers: [&ServeProcess; 2]) -> BTreeSet<journal::JournalEntry> {
     let mut requests = BTreeSet::new();
-    if release_schema < STAFF_SCHEMA {
-        return requests;
-    }
-
     for index in 0..2 {
         let (mut one, mut other) = (dealers[index].client().await, dealers[1 - index].client().await);
         let credit = deposit(1, 1);
@@ -141,7 +126,6 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
         let url = fleet.database.dealer_url();
         let key = fleet.key_file();
         let mut serve = version(&["serve", "--listen", &addr, "--database", &url, "--key-file", &key, "--log-json"]);
-        // The first release ignores this variable.
         serve.envs(Some(("RAZZ_TLOG_KEY_FILE", fleet.path("tlog-key"))).filter(|(_, file)| file.exists()));
         ServeProcess::spawn(serve)
     };
@@ -159,8 +143,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     let mut load = Process::spawn(release(&[&load[..], &["--journal", &journal_path]].concat()));
 
     wait_for_more_hands(&fleet, &mut load).await;
-    let mut requests = check_staff_calls(release_schema, [&first, &second]).await;
-    let has_old_rules = hands_by_format(&fleet).await.1 == 0;
+    let mut requests = check_staff_calls([&first, &second]).await;
 
     // Migrate while both dealers still run the release.
     expect_success(&fleet, command, &["migrate"]);
@@ -171,35 +154,26 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
     // One dealer of each version serves.
     let first = replace(first, command, 0);
     wait_for_more_hands(&fleet, &mut load).await;
-    requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
-    assert_eq!(open_a_case(&first).await, if release_schema < CASES_SCHEMA { "UPGRADE_NOT_FINISHED" } else { "" });
+    requests.extend(check_staff_calls([&first, &second]).await);
+    assert_eq!(open_a_case(&first).await, "");
 
     // Until the upgrade is finished, a rollback is possible, and the release can audit everything that was written.
     let first = replace(first, release, 0);
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
     wait_for_more_hands(&fleet, &mut load).await;
     expect_success(&fleet, release, &["reconcile"]);
-    let (old, new) = hands_by_format(&fleet).await;
-    assert_eq!(if has_old_rules { new } else { old }, 0, "the rules of the release stay in force");
 
     // Finishing the upgrade enables the new features.
     expect_success(&fleet, command, &["migrate", "--finish"]);
     wait_for_more_hands(&fleet, &mut load).await;
-    requests.extend(check_staff_calls(release_schema, [&first, &second]).await);
+    requests.extend(check_staff_calls([&first, &second]).await);
     assert_eq!(open_a_case(&first).await, "");
 
     let ended = block_in_place(|| load.finish(Duration::from_mins(10)));
     assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.err);
     let report: serde_json::Value = serde_json::from_str(&ended.out).expect("a report");
-    println!(
-        "retries: {}, errors: {}, hands by format: {:?}",
-        report["retries"],
-        report["errors"],
-        hands_by_format(&fleet).await
-    );
+    println!("retries: {}", report["retries"]);
     assert_eq!(report["errors"], serde_json::json!({}), "no call fails");
-    // Of the 24 hands that were awaited after the finish, one at each of the 8 tables may have been under way.
-    assert!(hands_by_format(&fleet).await.1 >= 24 - 8, "the new rules are in force without a restart");
 
     stop_unheld(first);
     stop_unheld(second);

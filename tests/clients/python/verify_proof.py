@@ -1,1 +1,0 @@
-../../../docs/examples/verify_proof.py
