@@ -11,13 +11,15 @@ mod signatures;
 mod token;
 
 pub use certificate::BadCertificate;
-pub(crate) use claims::ClaimRules;
+pub use claims::ClaimRules;
 pub use issue::SigningKey;
 pub use keys::{KeysError, TokenKeys};
 pub(crate) use labels::TokenLabels;
 pub(crate) use revocations::{Revocations, Revoked, VerifiedCaller};
-pub(crate) use token::TokenError;
+pub use token::TokenError;
 pub use token::{TokenRejection, TokenRules};
+
+use std::time::Duration;
 
 use crate::engine::{Micros, PlayerId};
 use crate::ledger::HOUSE;
@@ -101,6 +103,18 @@ pub enum InvalidCaller {
 }
 
 impl Caller {
+    /// Returns how long the credential remains valid, or `None` if it never expires.
+    ///
+    /// # Errors
+    /// If it has expired.
+    pub fn time_left(&self, now: Micros) -> Result<Option<Duration>, TokenRejection> {
+        let Some(Micros(expires)) = self.expires else { return Ok(None) };
+        match expires.saturating_sub(now.0) {
+            ..=0 => Err(TokenRejection::Expired),
+            micros => Ok(Some(Duration::from_micros(micros.cast_unsigned()))),
+        }
+    }
+
     /// Creates a caller with this name and these roles.
     ///
     /// # Errors

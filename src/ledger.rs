@@ -186,15 +186,9 @@ impl fmt::Display for Transfer {
     }
 }
 
-/// Returns the transfer, if any, that `event` causes at a table in the default currency. `seq` is the sequence number
-/// of the event's record.
-pub fn transfer_of(table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
-    currency_transfer(&Currency::default(), table, seq, event)
-}
-
-/// Like [`transfer_of`], but for a table in `currency`.
-#[doc(hidden)]
-pub fn currency_transfer(currency: &Currency, table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
+/// Returns the transfer, if any, that `event` causes at a table in `currency`. `seq` is the sequence number of the
+/// event's record.
+pub fn transfer_of(currency: &Currency, table: TableId, seq: Seq, event: &TableEvent) -> Option<Transfer> {
     let (player, chips, kind) = match event {
         TableEvent::SeatTaken { seat, player, chips, .. } | TableEvent::ChipsAdded { seat, player, chips } => {
             (player.clone(), *chips, TransferKind::BuyIn { table, seq, seat: *seat })

@@ -18,7 +18,8 @@ use crate::store::{Store, StoreError};
 use context::{Findings, Inputs};
 use run::run_audit;
 
-pub(crate) use checks::books::replayed::ReplayedBooks;
+#[doc(hidden)]
+pub use checks::books::replayed::ReplayedBooks;
 pub(crate) use checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 pub(crate) use checks::decks::seeds::SEED_DAYS;
 pub(crate) use checks::log::signature::FALSE_SIGNATURE;
@@ -112,23 +113,13 @@ pub async fn check(
     (report, result.map(|finished| finished.table_hash))
 }
 
-/// Like [`check`] for all tables, but continues from the resume points that an earlier audit saved. Returns the new
+/// Like [`check`] for all tables, but continues from the resume points that an `earlier` audit saved. Returns the new
 /// resume points, unless there is a finding about the log's hashes. The resume points move past any other damage, so
 /// the caller must keep the findings until the next full audit.
+///
+/// Adds each replayed transfer and hand to `books`, which are complete only after a full audit of all tables.
 #[doc(hidden)]
 pub async fn check_since(
-    store: &dyn Store,
-    scope: &Scope,
-    earlier: &Baselines,
-    extent: Extent,
-    on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> (Report, Result<Option<Baselines>, StoreError>) {
-    check_with_books(store, scope, Some(earlier), extent, None, on_progress).await
-}
-
-/// Like [`check_since`], but the earlier audit is optional. Adds each replayed transfer and hand to `books`, which are
-/// complete only after a full audit of all tables.
-pub(crate) async fn check_with_books(
     store: &dyn Store,
     scope: &Scope,
     earlier: Option<&Baselines>,

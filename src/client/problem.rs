@@ -96,7 +96,7 @@ impl From<Status> for Problem {
 
         Problem {
             reason,
-            metadata,
+            metadata: metadata.into_iter().collect(),
             fields: violations.into_iter().map(InvalidField::from).collect(),
             retry_after: status.get_details_retry_info().and_then(|info| info.retry_delay),
             ..Problem::new(kind, status.message())

@@ -23,14 +23,14 @@ pub struct InvalidProofFile(String);
 
 /// The contents of a proof file, not yet checked.
 #[derive(Clone)]
-pub(crate) struct ProofFile {
+pub struct ProofFile {
     pub(crate) hand: HandRef,
     pub(crate) root: Root,
     pub(crate) proof: Proof,
 }
 
 #[derive(Clone)]
-pub(crate) enum Proof {
+pub enum Proof {
     /// The proof of one card. The length of `path` is not checked during parsing, so that verification can report a
     /// wrong length with its own error.
     Card {
@@ -43,7 +43,7 @@ pub(crate) enum Proof {
 
 impl ProofFile {
     /// Reads the text of a proof file.
-    pub(crate) fn read(text: &str) -> Result<ProofFile, InvalidProofFile> {
+    pub fn read(text: &str) -> Result<ProofFile, InvalidProofFile> {
         parse_with_limits(text).and_then(ProofFile::from_value).map_err(|FormatError(why)| InvalidProofFile(why))
     }
 
@@ -65,7 +65,7 @@ impl ProofFile {
     }
 
     /// Verifies the proof against the hand ID and the deck root that the file itself states.
-    pub(crate) fn verify(&self) -> Result<(), ProofError> {
+    pub fn verify(&self) -> Result<(), ProofError> {
         match &self.proof {
             Proof::Card { revealed, path } => {
                 let path = path[..].try_into().map_err(|_| ProofError::PathLength { found: path.len() })?;

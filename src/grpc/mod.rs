@@ -18,7 +18,7 @@ mod status;
 pub use access::Callers;
 pub(crate) use convert::books::books_row;
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
-pub use convert::{BadRequest, ended_hand, export_header, hand_history, hands_in_format};
+pub use convert::{BadRequest, ended_hand, export_header, hand_history};
 pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_codes, audit_warning_counts,
     build_feed_response, history_with_actors,

@@ -16,5 +16,4 @@ pub use known::KnownCards;
 pub(crate) use labels::PlayerLabel;
 pub use story::{AutoActionReason, CardDealt, GameEvent, GameEventKind, PotPart, hand_game_events, replay_with_events};
 pub(crate) use table::Events;
-pub use table::table_game_event;
 pub(crate) use times::rfc3339;

@@ -23,15 +23,7 @@ impl Events {
 }
 
 /// Converts a table record into a game event. Returns `None` if the record is irrelevant to the people at the table, or
-/// must be hidden from them.
-///
-/// The event for a player who leaves has no display name, because the record does not contain it.
-pub fn table_game_event(record: &TableRecord) -> Option<GameEvent> {
-    table_record_to_event(None, record)
-}
-
-/// Like [`table_game_event`], but includes the display name of a player who leaves. The name comes from `before`, the
-/// table's state before the record.
+/// must be hidden from them. The display name of a player who leaves comes from `before`, the table's previous state.
 fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> Option<GameEvent> {
     let seat_and_player = |seat| Some((seat, record.state.seats[seat].as_ref()?.player.clone()));
     let (about, what) = match &record.event {

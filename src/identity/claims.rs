@@ -6,7 +6,7 @@ use super::Role;
 
 /// Specifies which claims hold a token's roles, and which client IDs are accepted in a token that has no `aud` claim.
 #[derive(Clone, Debug)]
-pub(crate) struct ClaimRules {
+pub struct ClaimRules {
     /// The names or dotted paths of the claims that hold roles. Never empty.
     role_claims: Vec<String>,
     client_ids: Vec<String>,

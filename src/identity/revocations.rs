@@ -7,7 +7,7 @@ use super::Caller;
 use crate::engine::Micros;
 
 /// The caller and issue time of a verified token or certificate.
-pub(crate) struct VerifiedCaller {
+pub struct VerifiedCaller {
     pub caller: Arc<Caller>,
     /// When the token was issued. `None` for a certificate, and for a token without a usable `iat` claim.
     pub issued: Option<Micros>,

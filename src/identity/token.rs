@@ -66,11 +66,14 @@ pub enum TokenRejection {
 
 /// Why a token was rejected. Extends `TokenRejection` with the reasons that depend on [`ClaimRules`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum TokenError {
+pub enum TokenError {
+    /// A standard check has failed.
     #[error(transparent)]
     Unverified(#[from] TokenRejection),
+    /// A required claim is missing. The text names the claims that can hold roles.
     #[error("the token needs the claims `sub`, `exp`, `aud` and {0}, with roles such as [\"platform\"]")]
     Incomplete(String),
+    /// The token has no audience, and is from another client.
     #[error("the token has no claim `aud`, and this service does not accept its `client_id`")]
     WrongClient,
 }
@@ -86,25 +89,13 @@ struct Claims {
 }
 
 impl TokenRules {
-    /// Verifies a token, and returns the caller that it identifies.
+    /// Verifies a token, and returns the caller that it identifies. **It accepts an expired token,** so that the server
+    /// can report whose token has expired. Call [`Caller::time_left`] on each use.
     ///
     /// # Errors
-    /// If the token is not valid at `now`.
-    pub fn verify(&self, keys: &TokenKeys, token: &str, now: Micros) -> Result<Caller, TokenRejection> {
-        let verified = self.verify_with_claim_rules(&ClaimRules::default(), keys, token, now);
-        let VerifiedCaller { caller, .. } = verified.map_err(|why| match why {
-            TokenError::Unverified(why) => why,
-            TokenError::Incomplete(_) | TokenError::WrongClient => TokenRejection::Incomplete,
-        })?;
-        if caller.expires.is_some_and(|expires| expires.0 <= now.0) {
-            return Err(TokenRejection::Expired);
-        }
-        Ok(Arc::unwrap_or_clone(caller))
-    }
-
-    /// Like `verify`, but for an identity provider with custom claims. **It accepts an expired token,** so that the
-    /// server can report whose token has expired. Check `Caller::expires` on each use.
-    pub(crate) fn verify_with_claim_rules(
+    /// If the token is not valid at `now`, for any reason but its expiry.
+    #[doc(hidden)]
+    pub fn verify(
         &self,
         rules: &ClaimRules,
         keys: &TokenKeys,

@@ -7,6 +7,5 @@ pub mod embedded;
 pub mod load;
 pub mod playback;
 pub mod players;
-#[doc(hidden)]
-pub mod room;
 pub mod shuffles;
+pub mod strategy;

@@ -9,8 +9,8 @@ mod newcomers;
 mod rooms;
 
 use newcomers::{STAYS, count_flagged, examine, newcomer};
-use razz_dealer::lab::room::{Newcomer, NewcomerStrategy, Plan};
 use rooms::{CHEATERS, Score, room, score};
+use support::room::{Newcomer, NewcomerStrategy, Plan};
 
 /// The number of cheating pairs that each detection rate is based on.
 const PAIRS: usize = 30;

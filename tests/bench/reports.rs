@@ -10,7 +10,6 @@
 use jiff::tz::TimeZone;
 use razz_dealer::engine::{Currencies, Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
-use razz_dealer::lab::room::{Plan, Relationship, SESSION_HANDS, player_id};
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::suspicion::Detector;
@@ -21,6 +20,7 @@ use razz_dealer::store::sqlite::SqliteStore;
 use razz_dealer::store::{PaymentQuery, Store};
 use razz_dealer::world::Stopwatch;
 use support::database;
+use support::room::{Plan, Relationship, SESSION_HANDS, player_id};
 
 /// Use the same allocator as the `razz-dealer` binary.
 #[global_allocator]

@@ -44,6 +44,7 @@ pub mod random_tables;
 pub mod records;
 pub mod relay;
 pub mod requests;
+pub mod room;
 pub mod sample;
 pub mod secret_search;
 pub mod six_max;

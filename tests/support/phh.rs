@@ -1,11 +1,23 @@
 //! Sample hand histories in the PHH format, and helpers to parse and edit them.
 
-use razz_dealer::history::phh::{self, RecordedHand};
+use razz_dealer::engine::Preset;
+use razz_dealer::history::phh::play::{FallbackRules, replay};
+use razz_dealer::history::phh::{HandReader, ParsedEntry, ParsedHand, RecordedHand};
 
 /// Parses the first hand in `text`.
-pub fn parse_hand(text: &str) -> Result<RecordedHand, String> {
-    let entry = phh::read("hand.phh", text).next().expect("a hand");
-    entry.hand.map_err(|error| error.to_string())
+pub fn parse_hand(text: &str) -> Result<Box<ParsedHand>, String> {
+    match HandReader::new("hand.phh", text.as_bytes()).next().expect("a hand").1 {
+        ParsedEntry::Razz(hand) => Ok(hand),
+        ParsedEntry::OtherGame(line, variant) => Err(format!("line {line}: {variant}")),
+        ParsedEntry::Error(line, problem) => Err(format!("line {line}: {problem}")),
+    }
+}
+
+/// Returns the first hand in `text`, with unknown cards that fit its result.
+pub fn recorded_hand(text: &str) -> RecordedHand {
+    let parsed = parse_hand(text).expect("a hand");
+    let deck = replay(&parsed, FallbackRules::Chosen(Preset::Pokerstars)).expect("a legal hand").game.deck;
+    RecordedHand { deck, ..parsed.recorded }
 }
 
 /// A hand in which the second player brings in with a king and folds to the completion. The first player wins 1 + 1 + 2

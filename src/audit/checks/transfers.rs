@@ -4,7 +4,7 @@ use super::chips::compare_currency;
 use crate::audit::context::{CLOCK_GAP, Findings, Inputs, format_list};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::Currency;
-use crate::ledger::{TableId, Transfer, currency_transfer};
+use crate::ledger::{TableId, Transfer, transfer_of};
 use crate::record::{Origin, Seq, TableRecord, WalletRecord};
 use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
 
@@ -37,7 +37,7 @@ pub fn check_currency_and_transfer(
 
     // Comparing the transfers as text also compares their currencies. A stored transfer gets its currency
     // from its wallet's key.
-    let expected = currency_transfer(currency, table, seq, &record.event);
+    let expected = transfer_of(currency, table, seq, &record.event);
     findings.compare_stored_value(at, "its transfer", &format_list(found), &format_list(&expected));
     expected
 }
@@ -58,7 +58,7 @@ pub async fn compare_with_table(
     let row = findings.report_if_corrupt(&at, rows)?.unwrap_or_default().pop().filter(|row| row.record.seq == seq);
     let record = row.and_then(|row| TableRecord::decode(&row.record.bytes).ok());
     let is_expected = record.is_some_and(|record| {
-        let expected = currency_transfer(&record.state.settings.currency, table, seq, &record.event);
+        let expected = transfer_of(&record.state.settings.currency, table, seq, &record.event);
         expected.as_ref() == Some(&stored.transfer) && check_transfer_request_matches(&record, Some(stored)).is_ok()
     });
 

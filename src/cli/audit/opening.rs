@@ -4,7 +4,6 @@ use uuid::Uuid;
 
 use super::source::HandSource;
 use crate::cli::args::database::Mode;
-use crate::dealer::DealerError;
 use crate::world::World;
 use crate::{os, pb};
 

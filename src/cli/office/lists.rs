@@ -118,7 +118,9 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
         advise(&format!("{player} has a wallet, but no seat at {tables}{scope}"));
         layout = layout.without_hints();
     }
-    layout.print(args.list.format(), records::TABLES, pages, |page| Ok(page.into_iter().map(with_settings).collect())).await
+    layout
+        .print(args.list.format(), records::TABLES, pages, |page| Ok(page.into_iter().map(with_settings).collect()))
+        .await
 }
 
 /// Whether the player is known to have a wallet, which rules out a typo. A failed call must not fail the command,

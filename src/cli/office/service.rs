@@ -3,7 +3,7 @@
 use std::mem::take;
 use std::time::Duration;
 
-use anyhow::{anyhow, ensure};
+use anyhow::anyhow;
 use tokio::time::{sleep, timeout};
 
 use crate::cli::args::access::AccessArgs;

@@ -1,6 +1,6 @@
 //! Commands that add a staff record: they seize chips, or begin or end a suspension, a pause, a stop or a revocation.
 
-use anyhow::{bail, ensure};
+use anyhow::bail;
 use clap::builder::NonEmptyStringValueParser;
 use uuid::Uuid;
 

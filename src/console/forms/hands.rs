@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::form::{Field, FieldKind, Form, Subject, redirect_to_result, validation_error};
+use super::form::{Field, FieldKind, Form, Subject, redirect_to_result};
 use crate::console::context::PageContext;
 use crate::console::html::last_actions::LastActions;
 use crate::console::html::{cards, felt, format, widgets};

@@ -8,7 +8,6 @@ use super::form::{
     validation_error,
 };
 use super::{caps, merge, parse, review};
-use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult, Params};
 use crate::pb;

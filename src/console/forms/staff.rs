@@ -253,7 +253,8 @@ async fn suspend_player(page: &PageContext) -> PageResult {
         shown_case_id(page)
     };
 
-    let request = pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
+    let request =
+        pb::SuspendPlayerRequest { player_id, reason, block_withdrawals, request_id, case_id, allow_no_wallet };
     call!(page, staff.suspend_player(request))?;
     Ok(redirect_to_player(page, "suspend"))
 }

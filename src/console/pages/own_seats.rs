@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::table::{is_open, own_seat};
 use super::{action_bar, play, table_heading};
 use crate::console::context::PageContext;
-use crate::console::html::{felt, format, links};
+use crate::console::html::{format, links};
 use crate::console::http::PageResult;
 use crate::pb;
 

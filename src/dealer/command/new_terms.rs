@@ -22,7 +22,6 @@ impl Dealer {
         update: SettingsUpdate,
         context: &RequestContext,
     ) -> Result<TableResponse, DealerError> {
-
         let request = TableRequest::Update(update);
         let checks = Checks { rights, precondition: check_nobody_is_active };
 

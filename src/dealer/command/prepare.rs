@@ -8,7 +8,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::{CachedHand, CachedTable, NextDeck, State};
 use crate::engine::{Chips, Event, PlayerId, TableEvent};
 use crate::fairness::DeckSecret;
-use crate::ledger::{HandId, Transfer, currency_transfer, results};
+use crate::ledger::{HandId, Transfer, results, transfer_of};
 use crate::record::{ChainedRecord, HandRecord, HandStart, Origin, Stream, TableRecord, WalletRecord};
 use crate::store::{Act, Commit, Deal, End, LatestHand, NewTransfer, StoredWallet, TableChange, idle_check_delay_ms};
 
@@ -178,7 +178,7 @@ fn end_hand(next: &mut CachedTable, hand: HandId, record: ChainedRecord) -> End 
 
 /// Returns the wallet transfer that a table event causes, if any.
 pub(super) fn transfer_for_event(cached: &CachedTable, event: &TableEvent) -> Option<Transfer> {
-    currency_transfer(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
+    transfer_of(&cached.table.state().settings.currency, cached.id, cached.tip.seq.next(), event)
 }
 
 /// Builds the wallet record for a transfer. Fails if the new balance would be out of range.

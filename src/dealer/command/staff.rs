@@ -11,7 +11,7 @@ use crate::dealer::state::State;
 use crate::engine::PlayerId;
 use crate::ledger::HOUSE;
 use crate::record::request_hash;
-use crate::store::staff::{SHARED_CASE, StaffKind, StaffQuery, StaffRecord, StaffRequest, unnamed_case_id};
+use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest, unnamed_case_id};
 use crate::store::{StoreError, WalletFilter};
 use crate::telemetry;
 
@@ -81,10 +81,7 @@ impl Dealer {
 }
 
 /// Returns a suspension or a reinstatement with the `case_id` to store. `cases` has the newest record of each case.
-fn select_case(
-    request: &StaffRequest,
-    mut cases: Vec<StaffRecord>,
-) -> Result<StaffRequest, DealerError> {
+fn select_case(request: &StaffRequest, mut cases: Vec<StaffRecord>) -> Result<StaffRequest, DealerError> {
     cases.retain(|case| case.request.kind.is_suspension());
     if request.kind == StaffKind::Reinstate || !request.case_id.is_empty() {
         return select_existing_case(request, &cases);

@@ -59,9 +59,9 @@ struct TableAtDeal {
 }
 
 /// A hand in an export.
-pub(crate) struct ExportedHand {
+pub struct ExportedHand {
     pub history: HandHistory,
-    pub actors: HandActors,
+    pub(crate) actors: HandActors,
     /// The number of seats at the table when the hand was dealt.
     pub seat_count: u8,
     /// The seats whose players were away when the hand was dealt, as defined by `TableState::is_away`.
@@ -144,27 +144,9 @@ impl Dealer {
     /// at private tables that the viewer may not see.
     ///
     /// # Errors
-    /// If the store fails, a hand cannot be read, or the event log does not contain the export's starting cursor.
-    pub async fn export_page(&self, export: &mut Export) -> Result<Option<Vec<HandHistory>>, DealerError> {
-        let before = export.cursor;
-        let page = match self.export_batch(export).await {
-            Ok(Some(batch)) => {
-                let histories = batch.into_iter().map(|(_, hand)| hand.map(|hand| hand.history));
-                histories.collect::<Result<Vec<_>, _>>().map(Some)
-            }
-            Ok(None) => Ok(None),
-            Err(error) => Err(error),
-        };
-        if page.is_err() {
-            // Roll back, so that the cursor does not skip hands that the caller never received.
-            (export.cursor, export.found, export.is_finished) = (before, VecDeque::new(), false);
-            (export.last_examined, export.search_limit) = (before.number, INITIAL_SEARCH_LIMIT);
-        }
-        page
-    }
-
-    /// Like [`Dealer::export_page`], but an unreadable hand does not stop the export.
-    pub(crate) async fn export_batch(&self, export: &mut Export) -> Result<Option<ExportBatch>, DealerError> {
+    /// If the store fails, or the event log does not contain the export's starting cursor. An unreadable hand does not
+    /// stop the export.
+    pub async fn export_batch(&self, export: &mut Export) -> Result<Option<ExportBatch>, DealerError> {
         if export.is_finished {
             return Ok(None);
         }

@@ -22,7 +22,7 @@ pub(crate) use attribution::{Attribution, HandActors};
 pub(crate) use books::{BalancesPage, BalancesQuery};
 pub use deck_keys::DeckKey;
 pub use export::Export;
-pub(crate) use export::ExportedHand;
+pub use export::ExportedHand;
 pub use hands::{OpenHand, PendingStep};
 pub use histories::{HandHistory, HandPage, ListedHand};
 pub(crate) use openings::{DeckOpening, OpeningFilter, OpeningPage};

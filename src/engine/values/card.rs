@@ -12,8 +12,6 @@ pub struct Rank(u8);
 impl Rank {
     /// The ace, which is the lowest rank.
     pub const ACE: Rank = Rank(0);
-    /// The king, which is the highest rank.
-    pub const KING: Rank = Rank(12);
     const LETTERS: [char; 13] = ['A', '2', '3', '4', '5', '6', '7', '8', '9', 'T', 'J', 'Q', 'K'];
     const WORDS: [&'static str; 13] =
         ["ace", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "jack", "queen", "king"];

@@ -192,7 +192,7 @@ impl Callers {
 
         let caller = Arc::clone(&accepted.verified.caller);
         // This is the only check of a token's expiry, because verification does not make one.
-        let expires_in = check_expiry(&caller, now)?;
+        let expires_in = caller.time_left(Micros(now)).map_err(TokenError::from)?;
         // This comes last, so a token that is both expired and revoked is reported as expired.
         revocation_check?;
 
@@ -261,16 +261,6 @@ impl Callers {
         };
         tokens.source.reload_forever(update).await;
     }
-}
-
-/// Returns how long the caller's credential remains valid, or `None` if it never expires. Fails if it has expired.
-fn check_expiry(caller: &Caller, now: i64) -> Result<Option<Duration>, NotAuthenticated> {
-    let Some(Micros(expires)) = caller.expires else { return Ok(None) };
-    let micros_left = expires.saturating_sub(now);
-    if micros_left <= 0 {
-        return Err(NotAuthenticated::Token(TokenRejection::Expired.into()));
-    }
-    Ok(Some(Duration::from_micros(micros_left.cast_unsigned())))
 }
 
 impl AuthMode {
@@ -345,7 +335,7 @@ impl Authenticator {
             Credential::Token(token) => {
                 let TokenConfig { rules, claims, .. } = self.tokens.as_ref().ok_or(NotAuthenticated::NoKeys)?;
                 let now = Micros(self.world.now());
-                let verified = rules.verify_with_claim_rules(claims, keys, token, now)?;
+                let verified = rules.verify(claims, keys, token, now)?;
                 let lifetime = Lifetime::new(&verified.caller, verified.issued.unwrap_or(now));
                 ValidCredential { verified, token: Some((token.into(), Arc::clone(keys))), lifetime }
             }

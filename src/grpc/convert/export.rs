@@ -30,15 +30,6 @@ pub const fn export_header(format: ExportFormat) -> &'static str {
     if matches!(format, ExportFormat::Csv) { csv::HEADER } else { "" }
 }
 
-/// Returns the text of each hand. The texts can be concatenated into one file.
-///
-/// PHH and `PokerStars` text cannot represent a voided hand, so those formats omit voided hands. A `HandHistory` does
-/// not include the table's seat count or tournament schedule. `PokerStars` text therefore assumes eight seats, and
-/// counts breaks as levels.
-pub fn hands_in_format(format: ExportFormat, viewer: &Viewer, hands: Vec<HandHistory>) -> Vec<String> {
-    hands.into_iter().filter_map(|history| format.format_hand(viewer, &Currencies::default(), history.into())).collect()
-}
-
 impl ExportFormat {
     /// Returns a predicate that selects the hands whose text needs the table's name, seats or schedule.
     pub(crate) const fn needs_table_details(self) -> fn(&HandHistory) -> bool {
@@ -64,14 +55,14 @@ impl ExportFormat {
 
     /// Formats a hand for an export file that covers `currencies`. Returns `None` if the hand is voided and the
     /// format cannot represent that.
-    pub(crate) fn format_hand(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
+    pub fn format_hand(self, viewer: &Viewer, currencies: &Currencies, hand: ExportedHand) -> Option<String> {
         let ExportedHand { history, actors, seat_count, sitting_out, level } = hand;
         match self {
             ExportFormat::Unspecified => None,
             ExportFormat::JsonLines => history_to_json_line(&history_with_actors(&history, &actors)),
-            ExportFormat::Phh => phh::write_table_with_level(&ended_hand(history, viewer)?, level),
+            ExportFormat::Phh => phh::write_table(&ended_hand(history, viewer)?, level),
             ExportFormat::Pokerstars => {
-                pokerstars::write_with_table_details(&ended_hand(history, viewer)?, seat_count, sitting_out, level)
+                pokerstars::write(&ended_hand(history, viewer)?, seat_count, sitting_out, level)
             }
             ExportFormat::Csv if *currencies == Currencies::All => {
                 Some(csv::write_with_currency(&ended_hand(history, viewer)?))

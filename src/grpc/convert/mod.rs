@@ -38,7 +38,7 @@ pub(super) use event::event_to_proto;
 pub(super) use export::{
     ExportCursor, PartialHand, SkippedHands, decode_export_token, encode_export_token, parse_export_format,
 };
-pub use export::{ended_hand, export_header, hands_in_format};
+pub use export::{ended_hand, export_header};
 pub(crate) use feed::build_feed_response;
 pub(super) use feed::{checkpoint_response, parse_feed_start, parse_old_size};
 pub use fields::BadRequest;

@@ -5,7 +5,6 @@ use prost::Message;
 use tokio::task::yield_now;
 use tonic::{Request, Response, Status};
 
-use crate::dealer::Dealer;
 use crate::grpc::access::{self, PlayerFields, Requester};
 use crate::grpc::convert::{ListRequest, PageTokens};
 use crate::grpc::net::memory::LARGE_RESPONSE_BYTES;

@@ -3,18 +3,6 @@
 
 use crate::engine::Card;
 
-/// An error that prevents a PHH file or hand from being read or played, with its file name and line number.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{file}: line {line}: {problem}")]
-pub struct PhhError {
-    /// The name of the file.
-    pub file: String,
-    /// The line number, starting at 1.
-    pub line: usize,
-    /// The problem on that line.
-    pub problem: Problem,
-}
-
 /// A problem in a PHH file, including what was expected instead.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Problem {

@@ -10,7 +10,7 @@ use toml_edit::{Document, Key, Table};
 use super::error::LineIndex;
 use super::fields::Fields;
 use super::parts::{Part, Parts};
-use super::{LineResult, ParsedHand, PhhError, Problem, RecordedHand, nested, play, read_hand};
+use super::{LineResult, ParsedHand, Problem, nested, read_hand};
 use crate::text::describe_lookalike;
 
 /// The `variant` codes of the other games in the PHH specification. A code that is not listed here may be a misspelling
@@ -20,28 +20,9 @@ const OTHER_GAMES: [&str; 10] = ["FT", "NT", "NS", "PO", "FO/8", "F7S", "F7S/8",
 const POKER_SITE_PHRASES: [&str; 7] = ["PokerStars", "Hand #", "Game #", "Hand History", "\nSeat ", "*** ", "<game"];
 const EXPECTED_FORMAT: &str = "PHH (Poker Hand History): replay reads PHH only, as from `export --format phh`";
 
-/// One item that is read from a file: a hand or an error.
-#[derive(Debug)]
-pub struct Entry {
-    /// The name of the hand's TOML table, or `1` for a hand at the top level. `None` for an error outside any hand.
-    pub name: Option<String>,
-    /// The hand, or why it cannot be read.
-    pub hand: Result<RecordedHand, PhhError>,
-}
-
-/// Reads the hands of a file in order. Each hand is parsed when the iterator reaches it, so the hands of a long file
-/// are never all in memory. An error in one hand does not affect the others.
-///
-/// A hand of another game is returned as an error, and so is a hand that ends before its last card.
-pub fn read<'a>(file: &'a str, text: &'a str) -> Box<dyn Iterator<Item = Entry> + Send + 'a> {
-    Box::new(HandReader::new(file, text.as_bytes()).map(move |(name, found)| {
-        let hand = found.into_result().and_then(play::fill_unknown_cards);
-        Entry { name, hand: hand.map_err(|(line, problem)| PhhError { file: file.to_owned(), line, problem }) }
-    }))
-}
-
 /// The result of parsing one entry of a file.
 pub enum ParsedEntry {
+    /// A hand of Razz.
     Razz(Box<ParsedHand>),
     /// A hand of another game, with the line number and value of its `variant` field.
     OtherGame(usize, &'static str),
@@ -63,21 +44,15 @@ impl ParsedEntry {
     fn from_error((line, problem): (usize, Problem)) -> ParsedEntry {
         ParsedEntry::Error(line, problem)
     }
-
-    fn into_result(self) -> LineResult<ParsedHand> {
-        match self {
-            ParsedEntry::Razz(hand) => Ok(*hand),
-            ParsedEntry::OtherGame(line, code) => Err(not_razz_error(line, code)),
-            ParsedEntry::Error(line, problem) => Err((line, problem)),
-        }
-    }
 }
 
 fn not_razz_error(line: usize, code: &str) -> (usize, Problem) {
     (line, Problem::Variant(format!("\"{code}\"")))
 }
 
-/// An iterator over the hands of a file, each with its name as in [`Entry`].
+/// An iterator over the hands of a file, each with the name of its TOML table, or `1` for a hand at the top level. An
+/// error outside any hand has no name, and an error in one hand does not affect the others. Each hand is parsed when
+/// the iterator reaches it, so the hands of a long file are never all in memory.
 #[expect(clippy::struct_excessive_bools, reason = "the facts about the file are independent")]
 pub struct HandReader<R> {
     parts: Parts<R>,
@@ -95,6 +70,7 @@ pub struct HandReader<R> {
 }
 
 impl<R: Read> HandReader<R> {
+    /// Creates a reader of `input`. `file` is its name.
     pub fn new(file: &str, input: R) -> HandReader<R> {
         HandReader {
             parts: Parts::new(input),

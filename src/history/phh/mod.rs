@@ -15,16 +15,14 @@ mod file;
 mod headers;
 mod nested;
 mod parts;
-pub(crate) mod play;
+pub mod play;
 mod rules;
 mod write;
 
 pub(crate) use amounts::Unit;
-pub use error::{PhhError, Problem};
-pub use file::{Entry, read};
-pub(crate) use file::{HandReader, ParsedEntry};
+pub use error::Problem;
+pub use file::{HandReader, ParsedEntry};
 pub use write::{write, write_table};
-pub(crate) use write::{write_table_with_level, write_with_level};
 
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
 use fields::Fields;
@@ -136,9 +134,10 @@ pub struct RecordedRake {
 
 /// A recorded hand, plus the details that only the replay needs.
 #[derive(Clone, Debug)]
-pub(crate) struct ParsedHand {
+pub struct ParsedHand {
+    /// The hand, in which arbitrary cards replace unknown ones.
     pub recorded: RecordedHand,
-    pub unit: Unit,
+    pub(crate) unit: Unit,
     /// The seats whose starting stack is `inf`.
     pub unknown_stacks: SeatSet,
     /// The file's number for each player's seat, in player order.
@@ -161,23 +160,6 @@ pub(crate) struct ParsedHand {
 }
 
 impl ParsedHand {
-    /// Wraps a complete hand in which every card and stack is known.
-    pub(crate) fn from_recorded(recorded: RecordedHand) -> ParsedHand {
-        ParsedHand {
-            unit: Unit::default(),
-            unknown_stacks: SeatSet::EMPTY,
-            file_seats: recorded.players.iter().map(|player| player.seat).collect(),
-            stacks: recorded.expected.stacks.as_ref().map(|stacks| stacks.iter().copied().map(Some).collect()),
-            winnings: None,
-            trims_antes: true,
-            street: Street::Seventh,
-            lacks_cards: false,
-            fillers: CardSet::EMPTY,
-            hidden: Vec::new(),
-            recorded,
-        }
-    }
-
     /// Returns the file's number for a seat of the replay. Use it for everything that the user sees.
     pub(crate) fn seat_in_file(&self, seat: Seat) -> Seat {
         let mut pairs = self.recorded.players.iter().zip(&self.file_seats);

@@ -10,16 +10,9 @@ use crate::history::times::to_utc;
 use crate::history::{AutoActionReason, EndedHand, GameEvent, GameEventKind, PlayerLabel};
 use crate::text::escape_json;
 
-/// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent.
-///
-/// A card that the viewer may not see is written as `??`. The `level` field counts tournament breaks as levels, because
-/// a hand does not record the tournament's schedule.
-pub fn write(ended: &EndedHand) -> Option<String> {
-    write_with_level(ended, ended.hand.opening().level)
-}
-
-/// Like [`write()`], but with the given tournament level.
-pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
+/// Writes a hand as a complete `.phh` file. Returns `None` for a voided hand, which the format cannot represent. A card
+/// that the viewer may not see is written as `??`. `level` is the tournament level, not counting breaks.
+pub fn write(ended: &EndedHand, level: Option<u32>) -> Option<String> {
     if ended.is_voided() {
         return None;
     }
@@ -85,14 +78,9 @@ pub(crate) fn write_with_level(ended: &EndedHand, level: Option<u32>) -> Option<
     Some(text)
 }
 
-/// Writes a hand as one TOML table of a `.phhs` file, with the hand's ID as its name. Returns `None` for a voided hand.
-pub fn write_table(ended: &EndedHand) -> Option<String> {
-    write_table_with_level(ended, ended.hand.opening().level)
-}
-
-/// Like [`write_table`], but with the given tournament level.
-pub(crate) fn write_table_with_level(ended: &EndedHand, level: Option<u32>) -> Option<String> {
-    Some(format!("[{}]\n{}\n", ended.id, write_with_level(ended, level)?))
+/// Like [`write()`], but writes one TOML table of a `.phhs` file, with the hand's ID as its name.
+pub fn write_table(ended: &EndedHand, level: Option<u32>) -> Option<String> {
+    Some(format!("[{}]\n{}\n", ended.id, write(ended, level)?))
 }
 
 fn format_array<T: Into<Value>>(values: impl Iterator<Item = T>) -> String {

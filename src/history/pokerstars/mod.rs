@@ -14,21 +14,8 @@ use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, Sea
 use crate::ledger::HandId;
 
 /// Writes a hand, including its trailing empty lines. Returns `None` for a voided hand, because trackers would count it
-/// as played.
-///
-/// The output assumes that the table has eight seats and that no player was sitting out at the deal. The level number
-/// counts tournament breaks as levels, because a hand does not record the tournament's schedule.
-pub fn write(ended: &EndedHand) -> Option<String> {
-    write_with_table_details(ended, Seat::LAST.number(), SeatSet::default(), ended.hand.opening().level)
-}
-
-/// Like [`write()`], but with the given table size, tournament level, and seats that were sitting out at the deal.
-pub(crate) fn write_with_table_details(
-    ended: &EndedHand,
-    seat_count: u8,
-    sitting_out: SeatSet,
-    level: Option<u32>,
-) -> Option<String> {
+/// as played. `sitting_out` has the seats that were sitting out at the deal.
+pub fn write(ended: &EndedHand, seat_count: u8, sitting_out: SeatSet, level: Option<u32>) -> Option<String> {
     if ended.is_voided() {
         return None;
     }

@@ -15,7 +15,7 @@ use crate::dealer::{Dealer, Decks, TableRequest};
 use crate::engine::{Action, Chips, Street, TableCommand, TableSettings, View, Viewer};
 use crate::fairness::SealingKey;
 use crate::lab::players;
-use crate::lab::room::{Cheat, Turn};
+use crate::lab::strategy::{Cheat, Turn};
 use crate::ledger::TableId;
 use crate::store::Store;
 use crate::world::World;

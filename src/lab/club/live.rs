@@ -19,7 +19,7 @@ use crate::client::Client;
 use crate::cutter::spawn_bot_cutters;
 use crate::dealer::{Dealer, TableResponse};
 use crate::engine::{Chips, TableCommand, TableSettings, Viewer};
-use crate::lab::room::Turn;
+use crate::lab::strategy::Turn;
 use crate::ledger::TableId;
 use crate::world::World;
 

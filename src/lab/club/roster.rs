@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::engine::{
     Chips, Clock, Currency, Level, Micros, PlayerId, Preset, Rake, Settings, Stakes, TableSettings, Tournament,
 };
-use crate::lab::room::Style;
+use crate::lab::strategy::Style;
 use crate::ledger::TableId;
 
 /// The player ID of the person who uses the demo in the browser. No bot has this ID.

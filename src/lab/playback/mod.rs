@@ -3,6 +3,5 @@
 mod play;
 mod service;
 
-pub(crate) use play::replay_parsed_hand;
-pub use play::{Played, ReplayError, play};
+pub use play::{ReplayError, replay_parsed_hand};
 pub use service::Service;

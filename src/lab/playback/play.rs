@@ -2,19 +2,8 @@
 
 use super::service::Service;
 use crate::client::CallError;
-use crate::history::phh::play::{ComparedStacks, FallbackRules, Game, Replayed, replay};
+use crate::history::phh::play::{FallbackRules, Game, Replayed, replay};
 use crate::history::phh::{ParsedHand, Problem, RecordedHand};
-
-/// A hand that was played to its end, or to the first difference from the file.
-#[derive(Debug)]
-pub struct Played {
-    /// A description of the first difference.
-    pub difference: Option<String>,
-    /// Whether the file has the final stacks to compare with.
-    pub compared: bool,
-    /// Each seat and its stack, in seat order: after the settlement, or at the first difference.
-    pub stacks: Vec<(u8, i64)>,
-}
 
 /// Why a hand could not be played to its end.
 #[derive(Debug)]
@@ -25,26 +14,12 @@ pub enum ReplayError {
     Service(anyhow::Error),
 }
 
-/// Plays a hand and compares the result with the file.
+/// Plays a hand in the engine, and then again through `service` if one is given. The service's default rules must match
+/// `fallback`.
 ///
 /// # Errors
 /// If the recorded hand breaks the rules, or the service fails.
-pub async fn play(service: &mut Service, hand: &RecordedHand) -> Result<Played, ReplayError> {
-    let parsed = ParsedHand::from_recorded(hand.clone());
-    let fallback = FallbackRules::Chosen(service.default_rules());
-    let replayed = replay_parsed_hand(Some(service), &parsed, fallback).await?;
-    // `Played` cannot represent an unfinished hand, so report the missing action as an error.
-    if replayed.unfinished.is_some() && replayed.difference.is_none() {
-        let (line, problem) = replayed.game.missing_action_error(&parsed);
-        return Err(ReplayError::File(line, problem));
-    }
-    let stacks = replayed.stacks.iter().map(|(seat, stack)| (seat.number(), *stack)).collect();
-    Ok(Played { difference: replayed.difference, compared: replayed.compared == ComparedStacks::All, stacks })
-}
-
-/// Plays a hand in the engine, and then again through `service` if one is given. The service's default rules must match
-/// `fallback`.
-pub(crate) async fn replay_parsed_hand(
+pub async fn replay_parsed_hand(
     service: Option<&mut Service>,
     parsed: &ParsedHand,
     fallback: FallbackRules,

@@ -58,10 +58,6 @@ impl Service {
         Ok(Service { embedded, client, deck, default_rules, tables: 0 })
     }
 
-    pub(super) const fn default_rules(&self) -> Preset {
-        self.default_rules
-    }
-
     /// Stops the service.
     ///
     /// # Errors

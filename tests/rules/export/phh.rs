@@ -6,7 +6,7 @@ use razz_dealer::engine::{Preset, Viewer};
 use razz_dealer::history::phh;
 use razz_dealer::ledger::results;
 use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hand, random_hands};
-use support::phh::{SHOWDOWN, parse_hand, replace_once};
+use support::phh::{SHOWDOWN, recorded_hand, replace_once};
 
 /// Returns the lines that must stay the same when other players replay the hand at another time.
 fn stable_lines(text: &str) -> Vec<&str> {
@@ -25,13 +25,13 @@ fn random_hands_are_unchanged_by_phh_round_trip() {
     let replayed = support::sample::size("RAZZ_REPLAYED_HANDS", 500, 2_000);
 
     for (index, played) in random_hands(SEED, true, replayed.max(for_pokerkit)).enumerate() {
-        let text = phh::write(&played.ended).expect("it was settled");
-        let again = play_recorded(&parse_hand(&text).expect("a hand"), Preset::Romanian);
-        let again = phh::write(&again.ended).expect("it was settled");
+        let text = phh::write(&played.ended, None).expect("it was settled");
+        let again = play_recorded(&recorded_hand(&text), Preset::Romanian);
+        let again = phh::write(&again.ended, None).expect("it was settled");
         assert_eq!(stable_lines(&again), stable_lines(&text), "{text}");
 
         if index < for_pokerkit {
-            file += &phh::write_table(&played.ended).expect("it was settled");
+            file += &phh::write_table(&played.ended, None).expect("it was settled");
         }
     }
 
@@ -46,7 +46,7 @@ fn phh_export_writes_hidden_cards_as_question_marks() {
         let own = hand.opening().dealt_in[0].player.clone();
 
         for viewer in [Viewer::Public, Viewer::Player(own)] {
-            let text = phh::write(&played.seen_by(&viewer)).expect("it was settled");
+            let text = phh::write(&played.seen_by(&viewer), None).expect("it was settled");
             let actions = text.split(['[', ']']).find(|part| part.contains("d dh")).expect("the actions");
 
             let mut wrong_cards = String::new();
@@ -72,7 +72,7 @@ fn phh_export_of_an_open_deck_hides_no_card() {
     let open_decks = true;
     let played = random_hand(SEED, 0, open_decks);
 
-    let text = played.map(|played| phh::write(&played.ended).expect("settled"));
+    let text = played.map(|played| phh::write(&played.ended, None).expect("settled"));
 
     assert!(text.is_none_or(|text| !text.contains("??")));
 }
@@ -88,7 +88,7 @@ fn r37_rake_of_each_pot_is_attributed_to_its_contributors() {
 
     // Each case has a hand and the rake of each player.
     for (text, expected) in [(three_pots, &[1, 2, 2, 1][..]), (&heads_up, &[1, 0])] {
-        let played = play_recorded(&parse_hand(text).expect("a hand"), Preset::Pokerstars);
+        let played = play_recorded(&recorded_hand(text), Preset::Pokerstars);
         let parts: Vec<i64> = results(&played.ended.hand).iter().map(|result| result.rake.units()).collect();
         assert_eq!(parts, expected);
     }

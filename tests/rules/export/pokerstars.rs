@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{PlayerId, Preset, Viewer};
-use razz_dealer::history::{phh, pokerstars};
+use razz_dealer::engine::{PlayerId, Preset, SeatSet, Viewer};
+use razz_dealer::history::pokerstars;
 use razz_dealer::ledger::{HandId, results};
 use support::engine_hands::{play_recorded, random_hands};
-use support::phh::{SHOWDOWN, replace_once};
+use support::phh::{SHOWDOWN, recorded_hand, replace_once};
 
 /// `SHOWDOWN` as the second player sees it, with a raise and a rake.
 const EXPECTED: &str = "\
@@ -58,11 +58,11 @@ Seat 2: p2 mucked [9h 9s Kd Qd Jd Td 8d]
 fn pokerstars_export_matches_expected_text() {
     let text = replace_once(SHOWDOWN, "'p2 pb', 'p1 cc'", "'p2 pb', 'p1 cbr 10', 'p2 cc'");
     let text = text + "_rake_amount = 1\n_rake_step = 20\n";
-    let hand = phh::read("hand.phh", &text).next().expect("a hand").hand.expect("a hand");
+    let hand = recorded_hand(&text);
     let played = play_recorded(&hand, Preset::Pokerstars);
     let viewer = Viewer::Player(PlayerId::new("p2").expect("an id"));
 
-    assert_eq!(pokerstars::write(&played.seen_by(&viewer)).expect("it was settled"), EXPECTED);
+    assert_eq!(pokerstars::write(&played.seen_by(&viewer), 8, SeatSet::EMPTY, None).expect("it was settled"), EXPECTED);
 }
 
 /// Converts an amount such as `$1.05` to cents.
@@ -109,7 +109,7 @@ fn compute_totals(text: &str) -> (BTreeMap<String, i64>, i64, i64) {
 #[ignore = "needs an optimised build: tests/run"]
 fn pokerstars_amounts_add_up_for_random_hands() {
     for played in random_hands(77, false, 2000) {
-        let text = pokerstars::write(&played.ended).expect("it was settled");
+        let text = pokerstars::write(&played.ended, 8, SeatSet::EMPTY, None).expect("it was settled");
         let (gains, pot, rake) = compute_totals(&text);
 
         let hand = &played.ended.hand;

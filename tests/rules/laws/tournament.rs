@@ -7,7 +7,7 @@ use razz_dealer::engine::{
     TableCommand, TableEvent, Tournament,
 };
 use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{Seq, TableId, currency_transfer};
+use razz_dealer::ledger::{Seq, TableId, transfer_of};
 use support::random_tables::{self, NOW, chips, player};
 
 use super::game::{Game, HandRun};
@@ -155,7 +155,7 @@ impl Game {
 
     /// Asserts that `event` changes exactly one wallet by `gain`: the wallet of `owner`, in the table's currency.
     pub(super) fn assert_transfer(&self, event: &TableEvent, owner: &str, gain: i64) {
-        let moved = currency_transfer(&self.table.state().settings.currency, TableId([1; 16]), Seq(1), event);
+        let moved = transfer_of(&self.table.state().settings.currency, TableId([1; 16]), Seq(1), event);
         let key = format!("{owner} {}", game_currency(self.index)).trim_end().to_owned();
         assert_eq!(moved.map(|moved| (moved.wallet().to_string(), moved.gain())), (gain != 0).then_some((key, gain)));
     }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::SeedableRng;
-use razz_dealer::cli::verify::verify_proof_text;
+use razz_dealer::evidence::ProofFile;
 use razz_dealer::fairness::{HandRef, Seed};
 use razz_dealer::world::World;
 use serde_json::Value;
@@ -181,7 +181,7 @@ fn malformed_proof_file_is_rejected_with_its_reason() {
     ];
 
     for (file, expected) in cases {
-        assert_outcome(verify_proof_text(&file, None), expected);
+        assert_outcome(ProofFile::read(&file), expected);
     }
 }
 

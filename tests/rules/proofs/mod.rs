@@ -14,8 +14,8 @@ use std::fmt::Display;
 use std::fs;
 use std::path::PathBuf;
 
-use razz_dealer::cli::verify::{Verdict, verify_proof_text};
 use razz_dealer::engine::{Card, Deck};
+use razz_dealer::evidence::ProofFile;
 use razz_dealer::fairness::{Commitment, HandRef, ProofError, Root, SaltsKey, Seed, order};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -51,9 +51,9 @@ fn proof_verdict(proof: &Value) -> &'static str {
 }
 
 fn file_verdict(file: &str) -> &'static str {
-    match verify_proof_text(file, None) {
-        Ok(Verdict::Proved(_)) => "PROVED",
-        Ok(Verdict::Refused(error)) => error.name(),
+    match ProofFile::read(file).map(|file| file.verify()) {
+        Ok(Ok(())) => "PROVED",
+        Ok(Err(error)) => error.name(),
         Err(_) => "UNREADABLE",
     }
 }
@@ -306,9 +306,7 @@ fn debug_output_and_errors_hide_cards_and_salts() {
     // The error for a rejected proof does not reveal a card either.
     let mut changed = hand.deck_proof();
     changed["order"].as_array_mut().expect("a list").swap(0, 51);
-    let Ok(Verdict::Refused(error)) = verify_proof_text(&changed.to_string(), None) else {
-        panic!("it must be refused")
-    };
+    let error = ProofFile::read(&changed.to_string()).expect("a proof file").verify().expect_err("a false proof");
     assert_eq!(error.to_string(), "the seed gives another order: the first difference is at position 0");
 }
 

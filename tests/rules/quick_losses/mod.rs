@@ -6,12 +6,12 @@ mod tiny_stakes;
 use Step::{Add, Leave, Lose, Sit, Stakes, Table};
 use prost::{Message, encoding};
 use razz_dealer::engine::Micros;
-use razz_dealer::lab::room::NewcomerStrategy;
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::quick_losses::{QuickLoss, QuickLossFinder};
 use razz_dealer::store::reports::SeatChange;
 use rooms::{STAYS, count_flagged, newcomer};
+use support::room::NewcomerStrategy;
 
 /// One step in a scenario for the player Ann.
 #[derive(Clone, Copy)]

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use razz_dealer::engine::{Event, Hand, Micros, PlayerId};
-use razz_dealer::lab::room::{Newcomer, NewcomerStrategy, player_id};
 use razz_dealer::ledger::{HandId, TableId};
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::quick_losses::{QuickLoss, QuickLossFinder};
 use razz_dealer::store::reports::SeatChange;
+use support::room::{Newcomer, NewcomerStrategy, player_id};
 
 /// Returns a newcomer who buys in once at one table.
 pub const fn newcomer(manner: NewcomerStrategy, seats: usize) -> Newcomer {

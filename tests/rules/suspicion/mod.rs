@@ -4,10 +4,11 @@ mod rooms;
 
 use prost::Message;
 use razz_dealer::engine::{Event, Hand, View, Viewer};
-use razz_dealer::lab::room::{Plan, Relationship, Turn, player_id};
+use razz_dealer::lab::strategy::Turn;
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::reports::suspicion::{Kind, Verdict};
 use rooms::{CHEATERS, examine, facts, room, score};
+use support::room::{Plan, Relationship, player_id};
 
 /// Returns a club that plays 1500 hands. Players 0 and 1 have this relationship, and share 500 of the hands.
 fn club_with_pair(bond: Relationship) -> Plan {

@@ -7,13 +7,13 @@ use razz_dealer::grpc::Incoming;
 use razz_dealer::pb;
 use razz_dealer::tlog::Log;
 use razz_dealer::world::World;
-use support::database::{run, tamper};
-use support::requests::{TABLE, UNKNOWN_ID, evidence, fresh_id, open_deck, void};
+use support::database::tamper;
+use support::requests::{TABLE, UNKNOWN_ID, evidence, void};
 use support::test_dealer::{TestDb, sealing_key};
 use support::test_server::{TestServer, seeded_decks};
 use support::wait::WithTimeout;
 
-use super::calls::{Call, CallFuture, Refusal, change, check_all, invalid_field, read, refusal};
+use super::calls::{Call, CallFuture, Refusal, check_all, invalid_field, read, refusal};
 use crate::log::evidence::{open_deck_options, signer};
 
 /// Starts a test server whose dealer has no signing key for the log, and deals a hand. Returns the server and the

@@ -1,7 +1,6 @@
 //! Tests that a deposit or withdrawal can be retried safely, and can be found by its request ID.
 
 use razz_dealer::pb;
-use support::database::run;
 use support::requests::{TABLE, deposit, player, settings, take_seat, withdraw};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;

@@ -3,8 +3,9 @@
 use std::sync::{LazyLock, Mutex, PoisonError};
 
 use razz_dealer::engine::Preset;
-use razz_dealer::history::phh;
-use razz_dealer::lab::playback::{ReplayError, Service, play};
+use razz_dealer::history::phh::play::FallbackRules;
+use razz_dealer::history::phh::{HandReader, ParsedEntry};
+use razz_dealer::lab::playback::{ReplayError, Service, replay_parsed_hand};
 use tokio::runtime::Runtime;
 
 /// A service that all inputs share. It plays one hand at a time.
@@ -16,20 +17,24 @@ static SERVICE: LazyLock<(Runtime, Mutex<Service>)> = LazyLock::new(|| {
 
 /// Parses the input as a PHH file, and replays all of its hands.
 pub fn histories(data: &[u8]) {
-    let Ok(text) = std::str::from_utf8(data) else { return };
     for file in ["hand.phh", "hands.phhs"] {
-        for entry in phh::read(file, text) {
-            let hand = match entry.hand {
-                Ok(hand) => hand,
-                Err(error) => {
-                    assert!(error.line >= 1 && !error.to_string().is_empty());
+        for (_, entry) in HandReader::new(file, data) {
+            let hand = match entry {
+                ParsedEntry::Razz(hand) => hand,
+                ParsedEntry::OtherGame(..) => continue,
+                ParsedEntry::Error(line, problem) => {
+                    assert!(line >= 1 && !problem.to_string().is_empty());
                     continue;
                 }
             };
 
             let (runtime, service) = &*SERVICE;
             let mut service = service.lock().unwrap_or_else(PoisonError::into_inner);
-            match runtime.block_on(play(&mut service, &hand)) {
+            match runtime.block_on(replay_parsed_hand(
+                Some(&mut service),
+                &hand,
+                FallbackRules::Chosen(Preset::Pokerstars),
+            )) {
                 Ok(_) | Err(ReplayError::File(..)) => {}
                 Err(ReplayError::Service(error)) => panic!("{error:?}"),
             }

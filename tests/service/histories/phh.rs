@@ -4,17 +4,20 @@ use std::fmt::Write;
 
 use razz_dealer::engine::Preset;
 use razz_dealer::history::EndedHand;
+use razz_dealer::history::phh::play::{ComparedStacks, FallbackRules};
 use razz_dealer::history::phh::{self, RecordedHand};
-use razz_dealer::lab::playback::{Service, play};
+use razz_dealer::lab::playback::{Service, replay_parsed_hand};
 use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hands};
-use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, parse_hand};
+use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, parse_hand, recorded_hand};
 
 /// Exports a hand and replays it through the real service. Returns a description of any difference.
 async fn replay_difference(service: &mut Service, ended: &EndedHand) -> Option<String> {
-    let text = phh::write(ended).expect("it was settled");
+    let text = phh::write(ended, None).expect("it was settled");
     let difference = match parse_hand(&text) {
-        Ok(hand) => match play(service, &hand).await {
-            Ok(replayed) if replayed.compared => replayed.difference,
+        Ok(hand) => match replay_parsed_hand(Some(service), &hand, FallbackRules::Chosen(Preset::Romanian)).await {
+            Ok(replayed) if replayed.compared == ComparedStacks::All && replayed.unfinished.is_none() => {
+                replayed.difference
+            }
             Ok(_) => Some("nothing was compared".to_owned()),
             Err(error) => Some(format!("{error:?}")),
         },
@@ -71,16 +74,16 @@ async fn assert_export_round_trip(texts: Vec<String>) -> String {
     let mut service = Service::start(Preset::Romanian).await.expect("a service");
 
     for (index, text) in (1..).zip(texts) {
-        let hand = parse_hand(&text).expect("a hand");
+        let hand = recorded_hand(&text);
         let played = play_recorded(&hand, Preset::Pokerstars);
         let stacks: Vec<i64> = played.ended.hand.stacks().iter().map(|(_, stack)| stack.units()).collect();
         assert_eq!(Some(&stacks), hand.expected.stacks.as_ref(), "{text}");
         assert_eq!(replay_difference(&mut service, &played.ended).await, None);
 
-        let written = phh::write(&played.ended).expect("it was settled");
+        let written = phh::write(&played.ended, None).expect("it was settled");
         // These hands all have the same ID, so name them by index in the file.
         writeln!(exports, "[{index}]\n{written}").expect("a text");
-        let again = parse_hand(&written).expect("a hand");
+        let again = recorded_hand(&written);
         // Compare only the cards that were dealt, because a file does not contain the rest of the deck.
         let cards = |hand: &RecordedHand| {
             let dealt = played.ended.hand.players().map(|(_, player)| player.down().count() + player.board().count());

@@ -1,6 +1,5 @@
 //! Tests both sides of each limit on names, keys, tokens and the `authorization` header.
 
-use razz_dealer::engine::Micros;
 use razz_dealer::identity::{Caller, Role, TokenKeys};
 use razz_dealer::pb;
 use razz_dealer::pb::server_service_client::ServerServiceClient;
@@ -8,7 +7,7 @@ use serde_json::{Value, json};
 use tonic::Request;
 
 use super::auth_server::{AuthServer, issue_token, now_micros, signing_key, token_rules};
-use super::tokens::{base64, token_with_claims};
+use super::tokens::{base64, token_with_claims, verify_at};
 
 const ACCEPTED: &str = "accepted";
 
@@ -90,7 +89,7 @@ fn token_is_verified_only_by_a_key_with_its_id_or_without_an_id() {
         (json!("other"), "the token is not signed with a key that this service knows"),
     ] {
         let keys = TokenKeys::read(&key_set(&key.public(), &json!({ "kid": id }))).expect("keys");
-        assert_eq!(describe(token_rules().verify(&keys, &token, Micros(now_micros()))), expected, "{id}");
+        assert_eq!(describe(verify_at(&token_rules(), &keys, &token, now_micros())), expected, "{id}");
     }
 }
 
@@ -109,7 +108,7 @@ fn token_is_valid_from_a_minute_before_its_start_until_its_expiry() {
         (EXPIRY * SECOND - 1, ACCEPTED),
         (EXPIRY * SECOND, "the token has expired"),
     ] {
-        assert_eq!(describe(token_rules().verify(&keys, &token, Micros(now))), expected, "at {now}");
+        assert_eq!(describe(verify_at(&token_rules(), &keys, &token, now)), expected, "at {now}");
     }
 }
 

@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use razz_dealer::client::{Client, reason};
 use razz_dealer::engine::Micros;
-use razz_dealer::identity::{Role, SigningKey, TokenKeys, TokenRejection, TokenRules};
+use razz_dealer::identity::{Caller, ClaimRules, Role, SigningKey, TokenError, TokenKeys, TokenRejection, TokenRules};
 use razz_dealer::pb;
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
@@ -190,7 +190,7 @@ fn es256_rs256_and_eddsa_tokens_are_accepted() {
         build_jwt(&header, &valid_claims(), |message| pair.sign(&random, message).expect("signed").as_ref().to_vec())
     };
     let any_issuer = TokenRules { issuer: None, ..token_rules() };
-    let verify = |token: &str| any_issuer.verify(&keys, token, Micros(now_micros())).map(|caller| caller.name);
+    let verify = |token: &str| verify_at(&any_issuer, &keys, token, now_micros()).map(|caller| caller.name);
 
     assert_eq!(verify(&es256("ec")), Ok("lobby".to_owned()));
     assert_eq!(verify(&es256("rsa")), Err(TokenRejection::WrongSignature), "a key has one algorithm");
@@ -211,7 +211,7 @@ fn ed25519_is_another_name_of_eddsa() {
         let header = json!({ "alg": in_token, "kid": "login" });
         let token = build_jwt(&header, &valid_claims(), |message| ring_key().sign(message).as_ref().to_vec());
 
-        let caller = token_rules().verify(&keys, &token, Micros(now_micros()));
+        let caller = verify_at(&token_rules(), &keys, &token, now_micros());
 
         assert_eq!(caller.map(|caller| caller.name), Ok("lobby".to_owned()), "{in_key} and {in_token}");
     }
@@ -240,7 +240,7 @@ fn keys_are_read_in_the_forms_that_providers_publish() {
     ] {
         let keys = TokenKeys::read(json!({ "keys": [key] }).to_string().as_bytes()).expect("keys");
 
-        let caller = TokenRules { issuer: None, ..token_rules() }.verify(&keys, token, Micros(now_micros()));
+        let caller = verify_at(&TokenRules { issuer: None, ..token_rules() }, &keys, token, now_micros());
 
         assert_eq!(caller.map(|caller| caller.name), Ok("lobby".to_owned()), "{key}");
     }
@@ -252,7 +252,7 @@ fn tokens_need_no_process_wide_crypto_provider() {
     let keys = TokenKeys::read(json!({ "keys": [signing_key(1).public()] }).to_string().as_bytes()).expect("keys");
     let token = issue_token(&signing_key(1), &[Role::Auditor], "board", 60);
 
-    let caller = token_rules().verify(&keys, &token, Micros(now_micros())).expect("a valid token");
+    let caller = verify_at(&token_rules(), &keys, &token, now_micros()).expect("a valid token");
 
     assert_eq!(caller.name, "board");
     assert!(razz_dealer::jsonwebtoken::crypto::CryptoProvider::try_get_default().is_none());
@@ -295,7 +295,7 @@ fn headers_and_claims_are_accepted_only_in_their_standard_forms() {
     ];
 
     for (row, (token, expected)) in cases.into_iter().enumerate() {
-        assert_eq!(token_rules().verify(&keys, &token, Micros(now_micros())).err(), expected, "row {row}");
+        assert_eq!(verify_at(&token_rules(), &keys, &token, now_micros()).err(), expected, "row {row}");
     }
 }
 
@@ -328,4 +328,14 @@ fn signing_key_id_is_its_rfc_7638_thumbprint() {
     let key = signing_key(7);
     let parts = format!(r#"{{"crv":"Ed25519","kty":"OKP","x":{}}}"#, key.public()["x"]);
     assert_eq!(key.id(), base64(digest::digest(&digest::SHA256, parts.as_bytes())));
+}
+
+/// Verifies a token and its expiry, as the server does, with the default claims.
+pub fn verify_at(rules: &TokenRules, keys: &TokenKeys, token: &str, now: i64) -> Result<Caller, TokenRejection> {
+    let verified = rules.verify(&ClaimRules::default(), keys, token, Micros(now)).map_err(|error| match error {
+        TokenError::Unverified(why) => why,
+        TokenError::Incomplete(_) | TokenError::WrongClient => TokenRejection::Incomplete,
+    })?;
+    verified.caller.time_left(Micros(now))?;
+    Ok(Caller::clone(&verified.caller))
 }

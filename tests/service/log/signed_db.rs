@@ -120,7 +120,7 @@ impl SignedDb {
 
         let extent = if earlier.is_some() { Extent::New } else { Extent::Full };
         let earlier = earlier.cloned().unwrap_or_default();
-        check_since(&*store, scope, &earlier, extent, &mut on_progress).with_timeout("the audit").await
+        check_since(&*store, scope, Some(&earlier), extent, None, &mut on_progress).with_timeout("the audit").await
     }
 
     /// Repeats `template` for each object of this kind in the schema, with the object's name in place of `NAME`.

@@ -4,7 +4,6 @@
 use razz_dealer::client::reason;
 use razz_dealer::engine::{Currency, Micros, PlayerId};
 use razz_dealer::evidence::Head;
-use razz_dealer::lab::room::Plan;
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::pb;
 use razz_dealer::reports::facts::Facts;
@@ -12,6 +11,7 @@ use razz_dealer::reports::quick_losses::QuickLossFinder;
 use razz_dealer::reports::{Period, PeriodBooks, Snapshot, count};
 use razz_dealer::store::reports::{Batch, SeatChange, SeatRow, Stamp};
 use support::requests::{self as ask, ONE_HOUR, STAKES, TABLE};
+use support::room::Plan;
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 

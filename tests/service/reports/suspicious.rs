@@ -2,12 +2,12 @@
 //! itself.
 
 use razz_dealer::engine::{Currency, Micros};
-use razz_dealer::lab::room::{Plan, Relationship};
 use razz_dealer::ledger::{HandId, Seq, TableId};
 use razz_dealer::pb;
 use razz_dealer::reports::count;
 use razz_dealer::reports::facts::Facts;
 use razz_dealer::store::reports::{Batch, Stamp};
+use support::room::{Plan, Relationship};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 

@@ -66,7 +66,8 @@ async fn audit(server: &TestServer) -> (Vec<String>, Vec<String>) {
     let scope = Scope::default();
     let (report, ended) = check(&*server.store, &scope, &mut |_| {}).await;
     ended.expect("a whole audit");
-    let first = check_since(&*server.store, &scope, &Baselines::default(), Extent::New, &mut |_| {}).await.0;
+    let first =
+        check_since(&*server.store, &scope, Some(&Baselines::default()), Extent::New, None, &mut |_| {}).await.0;
     assert_eq!(first.records.findings, report.records.findings);
     (report.records.findings.iter().map(ToString::to_string).collect(), report.warnings)
 }
@@ -148,7 +149,8 @@ async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
     // Both records are hours old. That is suspicious only for the second, which the first audit did not see.
     for (count, is_backdated) in [(1, false), (2, true)] {
         plant_staff_records(db, records[..count].iter().copied()).await;
-        let (report, next) = check_since(&*server.store, &Scope::default(), &baselines, Extent::New, &mut |_| {}).await;
+        let (report, next) =
+            check_since(&*server.store, &Scope::default(), Some(&baselines), Extent::New, None, &mut |_| {}).await;
         assert_eq!(report.warnings.concat().contains("is before the last check"), is_backdated, "{report:#?}");
         baselines = next.expect("a whole audit").expect("baselines");
     }

@@ -1,13 +1,11 @@
 //! Tests which staff requests are recorded and which are rejected.
 
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
-use support::database::run;
-use support::requests::update;
-use support::requests::{ONE_HOUR, take_seat, withdraw};
+use support::requests::{take_seat, withdraw};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
-use super::{error_reason, records, reinstate, restore, revoke, suspend};
+use super::{records, reinstate, restore, revoke, suspend};
 use crate::api::calls::{change, check_all, invalid_field, read, refusal};
 
 support::on_both_stores!(each_valid_staff_request_is_recorded_once);

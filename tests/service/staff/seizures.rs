@@ -5,7 +5,6 @@ use razz_dealer::pb;
 use razz_dealer::record::WalletRecord;
 use sha2::{Digest, Sha256};
 use sqlx::{Connection, PgConnection};
-use support::database::run;
 use support::fleet::{Fleet, count_deadlocks, shut_down};
 use support::requests::{deposit, fresh_id, player, withdraw};
 use support::test_dealer::{TestDb, TestDealer, sealing_key};

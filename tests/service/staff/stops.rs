@@ -2,11 +2,11 @@
 
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
 use support::command::{RunOutput, run};
+use support::on_both_stores;
 use support::requests::{TABLE, add_chips, deal, get_table, leave_seat, resume_play, stop_play, take_seat, withdraw};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 use support::wait::WithTimeout;
-use support::{database, on_both_stores};
 
 use super::{error_reason, records, suspend};
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use razz_dealer::audit::{self, Finding};
 use razz_dealer::engine::{
-    Action, Card, Chips, Command, DealtIn, Deck, DeckOrigin, Event, Hand, LeaveCause, Level, Micros, Opening, PerSeat,
+    Action, Card, Chips, Command, Currency, DealtIn, Deck, DeckOrigin, Event, Hand, LeaveCause, Level, Micros, Opening, PerSeat,
     Pledge, RULES_REVISION, Rake, RecordedDeck, Stops, Table, TableEvent, TableSettings, Tournament, decide,
 };
 use razz_dealer::fairness::{DeckSecret, SaltsKey};
@@ -280,7 +280,7 @@ impl House {
 
     /// Stores an event that has been applied to the table, and its transfer. A buy-in is deposited first.
     fn store_event(mut self, actor: &str, event: &TableEvent) -> House {
-        let transfer = ledger::transfer_of(TABLE, self.tip.seq.next(), event);
+        let transfer = ledger::transfer_of(&Currency::default(), TABLE, self.tip.seq.next(), event);
         if let Some(buy_in) = transfer.clone().filter(|transfer| !transfer.kind.is_gain()) {
             let deposit = Transfer { kind: TransferKind::Deposit, ..buy_in };
             self.commit(&Commit::Transfer(Box::new(self.chain_transfer(&self.origin(PLATFORM), deposit))));

@@ -28,7 +28,8 @@ impl Forgery {
     async fn audit(&self, hashed: usize, earlier: &Baselines, extent: Extent) -> (Report, Option<Baselines>) {
         let log = AuditedLog::new(self.leaves(), hashed);
         self.store.data().audited_log = log;
-        let (report, baselines) = check_since(&*self.store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+        let (report, baselines) =
+            check_since(&*self.store, &Scope::default(), Some(earlier), extent, None, &mut |_| {}).await;
         (report, baselines.expect("a whole audit"))
     }
 

@@ -7,7 +7,7 @@ mod sql;
 use std::collections::BTreeMap;
 
 use razz_dealer::engine::{
-    Action, Command, DeckOrigin, Event, PlayerId, RecordedDeck, Table, TableCommand, TableEvent,
+    Action, Command, Currency, DeckOrigin, Event, PlayerId, RecordedDeck, Table, TableCommand, TableEvent,
 };
 use razz_dealer::evidence::{Frontier, Head, Leaf, Subject};
 use razz_dealer::fairness::{DeckSecret, HandRef, SaltedDeck, Seed, seal};
@@ -134,7 +134,7 @@ impl ForgedDb {
         let record = TableRecord { origin: origin.clone(), event, state: row.table.state().clone() };
         let sealed = ChainedRecord::next(&Stream::Table(id), row.tip, record.encode());
         row.tip = sealed.tip();
-        let transfer = transfer_of(id, sealed.seq, &record.event);
+        let transfer = transfer_of(&Currency::default(), id, sealed.seq, &record.event);
         self.leaves.push(Leaf { subject: Subject::Table { table: id, seq: sealed.seq }, hash: sealed.hash });
         self.table_records.push((id, origin.clone(), sealed));
         transfer.map_or(Some(()), |transfer| self.append_transfer(transfer, origin))

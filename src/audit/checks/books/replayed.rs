@@ -9,7 +9,7 @@ use crate::record::Micros;
 use crate::reports::{BooksRow, PeriodBooks};
 
 /// The books to which the replays of all tables and wallets add.
-pub(crate) struct ReplayedBooks {
+pub struct ReplayedBooks {
     currency: Currency,
     sums: Mutex<Sums>,
 }
@@ -21,7 +21,7 @@ struct Sums {
 }
 
 impl ReplayedBooks {
-    pub fn new(currency: Currency, books: PeriodBooks) -> ReplayedBooks {
+    pub(crate) fn new(currency: Currency, books: PeriodBooks) -> ReplayedBooks {
         ReplayedBooks { currency, sums: Mutex::new(Sums { books, unreadable: 0 }) }
     }
 
@@ -45,7 +45,7 @@ impl ReplayedBooks {
     }
 
     /// Returns the rows of the books, and the number of entries that they may lack.
-    pub fn into_rows(self) -> (Vec<BooksRow>, u64) {
+    pub(crate) fn into_rows(self) -> (Vec<BooksRow>, u64) {
         let Sums { books, unreadable } = self.sums.into_inner();
         (books.rows(), unreadable)
     }

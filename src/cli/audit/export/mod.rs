@@ -200,7 +200,7 @@ async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportA
         for (end, hand) in hands {
             let text = match hand {
                 Ok(hand) if matches!(output, Output::Folder { .. }) => {
-                    ended_hand(hand.history, &viewer).and_then(|ended| phh::write_with_level(&ended, hand.level))
+                    ended_hand(hand.history, &viewer).and_then(|ended| phh::write(&ended, hand.level))
                 }
                 Ok(hand) => format.format_hand(&viewer, export.currencies(), hand),
                 Err(error) => {

@@ -319,7 +319,7 @@ async fn check_store(
     let unfinished_error = |report: Report, source| audit::UnfinishedAudit { so_far: report.into(), source };
 
     let Some(StateContext { file, mut state, extent, acknowledge, reason }) = saved else {
-        let check = audit::check_with_books(store, scope, None, Extent::Full, books, &mut on_progress);
+        let check = audit::check_since(store, scope, None, Extent::Full, books, &mut on_progress);
         let (report, result) = meter.show_during(check).await;
         *outcome = CheckOutcome::from_report(&report);
         result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
@@ -333,7 +333,7 @@ async fn check_store(
     let house = HouseIdentity::read(store).await.with_context(describe_database)?;
     state.check_same_house(&house).with_context(|| file.name.clone())?;
 
-    let check = audit::check_with_books(store, scope, Some(&state.baselines), extent, books, &mut on_progress);
+    let check = audit::check_since(store, scope, Some(&state.baselines), extent, books, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
     let baselines = result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;

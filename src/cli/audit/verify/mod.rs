@@ -20,7 +20,7 @@ use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 pub use crate::evidence::InvalidProofFile;
 pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
 use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs, decode_text};
-use crate::fairness::{ProofError, Root};
+use crate::fairness::Root;
 use crate::{input, text};
 
 /// All options of `verify`.
@@ -86,28 +86,6 @@ fn truncate_error(cause: &dyn Display) -> String {
     cause.to_string().chars().take(MAX_CAUSE_CHARS).collect()
 }
 
-/// The result of verifying a proof file.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Verdict {
-    /// The proof is valid. Contains the lines that describe what it proves.
-    Proved(Vec<String>),
-    /// The proof is not valid.
-    Refused(ProofError),
-}
-
-/// Verifies the text of a proof file against `root`, or against the file's own root if `root` is `None`.
-///
-/// # Errors
-/// If the text is not a proof file.
-pub fn verify_proof_text(text: &str, root: Option<Root>) -> Result<Verdict, InvalidProofFile> {
-    let file = parse_proof_file(text, root)?;
-    Ok(file.verify().map_or_else(Verdict::Refused, |()| Verdict::Proved(explanation::describe_proof(&file))))
-}
-
-fn parse_proof_file(text: &str, root: Option<Root>) -> Result<ProofFile, InvalidProofFile> {
-    ProofFile::read(text).map(|file| ProofFile { root: root.unwrap_or(file.root), ..file })
-}
-
 /// Checks one proof file, prints the result, and returns the exit code.
 fn run_on_proof(path: &Path, root: Option<Root>) -> anyhow::Result<u8> {
     // Put the cause in the message rather than in the error chain, so that a missing file does not get the exit code
@@ -119,11 +97,12 @@ fn run_on_proof(path: &Path, root: Option<Root>) -> anyhow::Result<u8> {
     let bytes = input::read_file_with_limit(path, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
     let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";
     let content = decode_text(bytes).ok_or_else(|| unusable(&not_text))?;
-    let file = parse_proof_file(&content, root).map_err(|error| {
+    let mut file = ProofFile::read(&content).map_err(|error| {
         let hint = "\nFor evidence, leave out --proof: razz-dealer verify FILE --verifier-key KEY";
         anyhow!("{}{}", unusable(&error), if content.contains(EVIDENCE_FORMAT) { hint } else { "" })
     })?;
 
+    file.root = root.unwrap_or(file.root);
     if let Err(error) = file.verify() {
         say!("{}: {error}", error.name());
         return Ok(FINDING);

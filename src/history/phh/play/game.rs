@@ -17,11 +17,12 @@ pub(crate) struct Turn {
 
 /// The state and decisions of a hand replayed in the engine.
 #[derive(Debug)]
-pub(crate) struct Game {
+pub struct Game {
+    /// The deck, with the cards that were chosen for unknown ones.
     pub deck: Deck,
-    pub hand: Hand,
+    pub(crate) hand: Hand,
     /// All decisions, including those to show or muck.
-    pub turns: Vec<Turn>,
+    pub(crate) turns: Vec<Turn>,
     /// The seats that have shown or mucked, in order.
     pub showdown: Vec<Seat>,
     /// The mismatch with `_legal` that stopped the replay, if any.
@@ -94,7 +95,7 @@ impl Game {
     }
 
     /// Returns the error for a file that ends while the engine is waiting for a player.
-    pub(crate) fn missing_action_error(&self, parsed: &ParsedHand) -> (usize, Problem) {
+    fn missing_action_error(&self, parsed: &ParsedHand) -> (usize, Problem) {
         (
             last_move_line(&parsed.recorded),
             Problem::Illegal { text: END_OF_ACTIONS.to_owned(), reason: self.describe_next_turn(parsed) },

@@ -6,8 +6,8 @@ mod hidden;
 mod opening;
 mod payout;
 
-pub(crate) use game::Game;
-pub(crate) use payout::ComparedStacks;
+pub use game::Game;
+pub use payout::ComparedStacks;
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use payout::Payout;
 
 /// The rules to use for a hand whose file does not specify any.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum FallbackRules {
+pub enum FallbackRules {
     /// The user chose this preset.
     Chosen(Preset),
     /// The rules are unknown. The hand is played with this preset, but the players may show in any order.
@@ -33,12 +33,14 @@ impl FallbackRules {
 
 /// A hand that was played to the end of its actions, or to the first difference from the file.
 #[derive(Debug)]
-pub(crate) struct Replayed {
+pub struct Replayed {
+    /// The hand as the engine played it.
     pub game: Game,
     /// A description of the first difference.
     pub difference: Option<String>,
     /// Each seat and its stack, in seat order.
     pub stacks: Vec<(Seat, i64)>,
+    /// Which final stacks the file has to compare with.
     pub compared: ComparedStacks,
     /// The street on which the actions end, if they end before the hand does.
     pub unfinished: Option<Street>,
@@ -50,7 +52,7 @@ pub(crate) struct Replayed {
 ///
 /// # Errors
 /// If the rules do not allow what the file says, or if unknown cards decide a pot.
-pub(crate) fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replayed> {
+pub fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replayed> {
     let recorded = &parsed.recorded;
     // The order of showing depends on the house rules, so mucks are not judged by it if the rules are guessed.
     let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
@@ -96,24 +98,6 @@ fn play_with_fitting_cards(
         Err(_) if parsed.stacks.is_none() && parsed.winnings.is_none() => Ok((first_play, true)),
         Err(error) => Err(error),
     }
-}
-
-/// Returns the recorded hand, with a deck in which its unknown cards do not affect the result.
-pub(super) fn fill_unknown_cards(parsed: ParsedHand) -> LineResult<RecordedHand> {
-    if parsed.lacks_cards {
-        let reason = format!("several players are still in on {}", parsed.street.words());
-        let expected = "folds, or cards up to seventh street (R23, R24)".to_owned();
-        return Err((
-            last_move_line(&parsed.recorded),
-            Problem::Deal { text: END_OF_ACTIONS.to_owned(), reason, expected },
-        ));
-    }
-    let Some((_, undecided)) = parsed.hidden.first() else { return Ok(parsed.recorded) };
-    let replayed = replay(&parsed, FallbackRules::Chosen(Preset::Pokerstars))?;
-    if replayed.unfinished.is_some() {
-        return Err(undecided.clone());
-    }
-    Ok(RecordedHand { deck: replayed.game.deck, ..parsed.recorded })
 }
 
 /// The text that error messages quote in place of a missing action.

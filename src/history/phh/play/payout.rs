@@ -10,7 +10,8 @@ const RAKE_DIVISOR: i64 = 4;
 
 /// Which of the `finishing_stacks` can be compared.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum ComparedStacks {
+pub enum ComparedStacks {
+    /// The file has every final stack.
     All,
     /// Some stacks are unknown. Only the known stacks are compared, and there may be none.
     Known,

@@ -85,7 +85,8 @@ async fn seed_reused_across_tables_is_a_finding(db: &TestDb) {
         model.commit(&*store, model.void("void")).await.expect("voided");
         hash_log(&store).await;
 
-        let (incremental, next_baselines) = check_since(&*store, &scope, &baselines, Extent::New, &mut |_| {}).await;
+        let (incremental, next_baselines) =
+            check_since(&*store, &scope, Some(&baselines), Extent::New, None, &mut |_| {}).await;
 
         let findings: Vec<String> = incremental.records.findings.iter().map(ToString::to_string).collect();
         assert!(findings_match(&findings, expected), "{findings:#?}");

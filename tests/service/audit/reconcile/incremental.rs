@@ -25,7 +25,7 @@ pub async fn audit_from_baselines(
     earlier: &Baselines,
     extent: Extent,
 ) -> (Report, Option<Baselines>) {
-    let (report, baselines) = check_since(store, &Scope::default(), earlier, extent, &mut |_| {}).await;
+    let (report, baselines) = check_since(store, &Scope::default(), Some(earlier), extent, None, &mut |_| {}).await;
     (report, baselines.expect("a whole audit"))
 }
 

@@ -92,8 +92,9 @@ async fn audit_of_the_database_fails_if_it_may_not_read_the_staff_records() {
     run(&database.owner_url(), "REVOKE SELECT ON staff_records FROM razz_dealer").await;
 
     let (_, plain_end) = check(&*store, &scope, &mut |_| {}).await;
-    let (_, first_end) = check_since(&*store, &scope, &Baselines::default(), Extent::Full, &mut |_| {}).await;
-    let (_, later_end) = check_since(&*store, &scope, &with_record, Extent::Full, &mut |_| {}).await;
+    let (_, first_end) =
+        check_since(&*store, &scope, Some(&Baselines::default()), Extent::Full, None, &mut |_| {}).await;
+    let (_, later_end) = check_since(&*store, &scope, Some(&with_record), Extent::Full, None, &mut |_| {}).await;
     store.close().await;
 
     for error in [plain_end.err(), first_end.err(), later_end.err()] {

@@ -1,6 +1,5 @@
 //! Tests `reconcile --connect`, and how the command chooses its database and key file.
 
-use razz_dealer::evidence::{Checkpoint, Head};
 use razz_dealer::pb;
 use razz_dealer::pb::audit_service_server::{AuditService, AuditServiceServer};
 use support::command::{Process, RunOutput, ServeProcess, command, lines_with_timeout, run};

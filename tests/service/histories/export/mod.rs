@@ -16,9 +16,8 @@ mod voided;
 use std::path::{Path, PathBuf};
 
 use razz_dealer::client::Client;
-use razz_dealer::dealer::{DealerError, Decks, Export, HandHistory, TableRequest};
-use razz_dealer::engine::{Action, Viewer};
-use razz_dealer::grpc::hands_in_format;
+use razz_dealer::dealer::{DealerError, Decks, Export, TableRequest};
+use razz_dealer::engine::{Action, Currencies, Viewer};
 use razz_dealer::history::csv;
 use razz_dealer::keyfile::load_or_create;
 use razz_dealer::lab::embedded::Embedded;
@@ -79,8 +78,8 @@ fn file_names(folder: &Path) -> Vec<String> {
 /// Reads an export to its end, and returns the numbers of its hands.
 async fn exported_numbers(dealer: &TestDealer, export: &mut Export) -> Vec<u64> {
     let mut numbers = Vec::new();
-    while let Some(hands) = dealer.dealer.export_page(export).await.expect("a page") {
-        numbers.extend(hands.iter().map(|history: &HandHistory| history.played.number()));
+    while let Some(hands) = dealer.dealer.export_batch(export).await.expect("a page") {
+        numbers.extend(hands.into_iter().map(|(_, hand)| hand.expect("a hand").history.played.number()));
     }
     numbers
 }
@@ -130,7 +129,7 @@ async fn export_from_unknown_position_is_rejected(db: &TestDb) {
     let beyond_the_end = HandEnd { number: place.number + 1, ..place };
     for wrong in [other_hand, beyond_the_end] {
         let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, wrong);
-        let refused = dealer.dealer.export_page(&mut export).await.expect_err("no such end");
+        let refused = dealer.dealer.export_batch(&mut export).await.map(drop).expect_err("no such end");
         assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
     }
 
@@ -201,8 +200,9 @@ async fn empty_csv_export_sends_header_once() {
 async fn export_from_library(dealer: &TestDealer, format: ExportFormat, viewer: &Viewer) -> String {
     let mut export = dealer.dealer.begin_export(HandQuery::default(), viewer.clone(), HandEnd::default());
     let mut text = String::new();
-    while let Some(hands) = dealer.dealer.export_page(&mut export).await.expect("a page") {
-        text += &hands_in_format(format, viewer, hands).concat();
+    while let Some(hands) = dealer.dealer.export_batch(&mut export).await.expect("a page") {
+        let hands = hands.into_iter().map(|(_, hand)| hand.expect("a hand"));
+        text.extend(hands.filter_map(|hand| format.format_hand(viewer, &Currencies::default(), hand)));
     }
     text
 }

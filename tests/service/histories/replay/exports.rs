@@ -3,12 +3,12 @@
 use razz_dealer::engine::{Preset, Viewer};
 use razz_dealer::history::{EndedHand, KnownCards, phh};
 use support::engine_hands::{FinishedHand, SEED, export_sample_size, hand_with_departure, play_recorded, random_hands};
-use support::phh::parse_hand;
+use support::phh::recorded_hand;
 
 use super::run::{Cases, Files, replay};
 
 fn export_phhs(played: &[FinishedHand], viewer: impl Fn(usize, &FinishedHand) -> Viewer) -> String {
-    let table = |(index, played)| phh::write_table(&FinishedHand::seen_by(played, &viewer(index, played)));
+    let table = |(index, played)| phh::write_table(&FinishedHand::seen_by(played, &viewer(index, played)), None);
     played.iter().enumerate().map(|hand| table(hand).expect("it was settled")).collect()
 }
 
@@ -62,13 +62,13 @@ actions = [
 /// In PHH, `sm` without cards forfeits every pot, so it must not be written for a player who wins a side pot.
 #[test]
 fn export_never_says_that_a_side_pot_winner_mucked() {
-    let played = play_recorded(&parse_hand(SIDE_POT).expect("a hand"), Preset::Pokerstars);
+    let played = play_recorded(&recorded_hand(SIDE_POT), Preset::Pokerstars);
     // The table opens its decks, so build the public view without the deck to keep the down cards hidden.
     let public = EndedHand { known: KnownCards::of(&played.ended.hand, &Viewer::Public, None), ..played.ended.clone() };
 
     let mut cases = Cases::default();
     for (ended, cards) in [(&played.ended, "9h9sKdQdJdTd8d"), (&public, "????KdQdJdTd??")] {
-        let text = phh::write(ended).expect("it was settled");
+        let text = phh::write(ended, None).expect("it was settled");
         assert!(text.contains(&format!("'p2 sm {cards} # not shown'")), "{text}");
         // The main pot is 3 x 3. The others put in 11 each, which leaves 2 x 8 for the side pot.
         assert!(text.contains("[9, 105, 89]"), "{text}");

@@ -111,11 +111,10 @@ fn long_phh_files_report_correct_error_line() {
     // Each file has an error in its last line.
     for (file, text, hands) in [("long.phh", long_hand, 1), ("many.phhs", many_hands, 50_000)] {
         let last = text.lines().count();
-        let entries: Vec<phh::Entry> = phh::read(file, &text).collect();
+        let entries: Vec<_> = phh::HandReader::new(file, text.as_bytes()).collect();
 
         assert_eq!(entries.len(), hands);
-        let wrong = entries.last().and_then(|entry| entry.hand.as_ref().err()).expect("the last hand is wrong");
-        assert_eq!(wrong.line, last, "{wrong}");
+        assert!(matches!(entries.last(), Some((_, phh::ParsedEntry::Error(line, _))) if *line == last), "{file}");
     }
 }
 

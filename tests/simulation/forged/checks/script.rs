@@ -139,7 +139,7 @@ impl Script {
 
         let extent = if self.baselines.is_some() { Extent::New } else { Extent::Full };
         let earlier = self.baselines.take().unwrap_or_default();
-        let audit = async { check_since(store, &self.scope, &earlier, extent, &mut |_| {}).await };
+        let audit = async { check_since(store, &self.scope, Some(&earlier), extent, None, &mut |_| {}).await };
         let concurrent_edit = async {
             if let Some(edit) = self.during_audit.take() {
                 edit(&mut store.data());

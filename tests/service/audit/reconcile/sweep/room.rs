@@ -134,7 +134,7 @@ impl Room {
     /// Audits as `reconcile --state` does, with a checkpoint and all keys. Returns the reasons why that command would
     /// fail, so the audit has passed if there are none.
     pub async fn audit(&self, store: &dyn Store, earlier: &Baselines, extent: Extent) -> Vec<String> {
-        let (report, result) = check_since(store, &self.scope, earlier, extent, &mut |_| {}).await;
+        let (report, result) = check_since(store, &self.scope, Some(earlier), extent, None, &mut |_| {}).await;
         let has_lost_reports = extent == Extent::Full && report.coverage.report_leaves.is_none();
 
         let findings = AuditResult::from(report).findings;
@@ -147,7 +147,7 @@ impl Room {
     async fn first_audit(&self) -> Baselines {
         let store = self.location.open_for_audit().await.expect("a store");
         let (report, result) =
-            check_since(&*store, &self.scope, &Baselines::default(), Extent::Full, &mut |_| {}).await;
+            check_since(&*store, &self.scope, Some(&Baselines::default()), Extent::Full, None, &mut |_| {}).await;
         store.close().await;
 
         assert_eq!(report.warnings, [""; 0]);

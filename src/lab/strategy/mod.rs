@@ -1,8 +1,9 @@
 //! The strategies of simulated players, both honest and cheating.
 
+mod odds;
+
 use rand::{Rng, RngExt};
 
-use super::odds;
 use crate::engine::{Action, CardSet, Chips, Hand, Legal, Low, PerSeat, Seat, Standing, Street, View};
 
 /// The information that a player has when it is their turn.
@@ -63,13 +64,14 @@ impl Turn {
         self.first_legal_action(&[Action::Check, Action::BringIn, Action::Show]).unwrap_or(Action::Fold)
     }
 
-    pub(super) fn check_or_call(&self) -> Action {
+    /// Calls if there is a bet, and checks otherwise.
+    pub fn check_or_call(&self) -> Action {
         self.first_legal_action(&[Action::Call]).unwrap_or_else(|| self.check_or_fold())
     }
 
     /// Checks or calls. On seventh street, folds instead of calling unless the player has five different ranks from the
     /// ace (1) up to `rank`.
-    pub(super) fn call_unless_draw_missed(&self, rank: u8) -> Action {
+    pub fn call_unless_draw_missed(&self, rank: u8) -> Action {
         let has_low = (self.cards.ranks() & ((1 << rank) - 1)).count_ones() >= 5;
         if self.street < Street::Seventh || has_low { self.check_or_call() } else { self.check_or_fold() }
     }
@@ -99,7 +101,7 @@ impl Style {
     }
 
     /// Returns this style with random variation for one session. Occasionally the player is on tilt.
-    pub(super) fn vary_for_session(self, random: &mut impl Rng) -> Style {
+    pub fn vary_for_session(self, random: &mut impl Rng) -> Style {
         let tilt = if random.random_bool(0.05) { 0.3 } else { 0.0 };
         let mut vary = |habit: f64| (habit + tilt + random.random_range(-0.1..0.1)).clamp(0.0, 1.0);
         Style { looseness: vary(self.looseness), aggression: vary(self.aggression), ..self }
@@ -107,7 +109,7 @@ impl Style {
 
     /// Adapts this style to an opponent. A skilled player calls an aggressive opponent more often, and bets more often
     /// against a tight one.
-    pub(super) fn adapt_to(self, other: Style) -> Style {
+    pub fn adapt_to(self, other: Style) -> Style {
         let adapt = |habit: f64, by: f64| (habit + 0.4 * self.skill * by).clamp(0.0, 1.0);
         let looseness = adapt(self.looseness, other.aggression - 0.5);
         Style { looseness, aggression: adapt(self.aggression, 0.5 - other.looseness), ..self }

@@ -3,17 +3,15 @@
 //! produces the same hands.
 
 mod newcomer;
-mod odds;
-mod player;
 mod session;
 
 use chacha20::ChaCha8Rng;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
 
-use crate::engine::{Event, Hand};
 pub use newcomer::{Newcomer, NewcomerStrategy};
-pub use player::{Cheat, Style, Turn};
+use razz_dealer::engine::{Event, Hand};
+use razz_dealer::lab::strategy::{Cheat, Style, Turn};
 use session::{SeatedPlayer, Session};
 
 /// The number of hands in a session, during which a table keeps the same players.
