@@ -22,9 +22,7 @@ pub use file::{ConfigFileError, FileOption, read_file};
 pub(crate) use identity::parse_audience;
 pub use identity::{IdentityConfig, TlsConfig, TokenConfig};
 pub use limits::LimitsConfig;
-#[doc(hidden)]
 pub use proxy::ProxyConfig;
-#[doc(hidden)]
 pub use webhooks::WebhooksConfig;
 
 /// The database that `serve` uses if none is given.
@@ -191,7 +189,6 @@ pub struct KeysConfig {
 
 /// The keys that sign the log. Keep them away from the owner of the database.
 #[derive(Clone, Debug, clap::Args)]
-#[doc(hidden)]
 pub struct LogKeysConfig {
     /// The file with the key that signs the log. Create one with `razz-dealer tlog new-key`. For several files, repeat
     /// the option or separate the paths with colons (semicolons on Windows). Every key signs, and all must have the
@@ -211,7 +208,6 @@ impl LogKeysConfig {
 
 /// The file with which a dealer can prove that its database has gone back.
 #[derive(Clone, Debug, clap::Args)]
-#[doc(hidden)]
 pub struct WitnessConfig {
     /// The file in which the dealer remembers how far its database has come, so that it never serves an earlier state.
     /// Never restore this file from a backup. The default is the path of the log key, or else of the deck key, with

@@ -141,7 +141,7 @@ fn read(path: &Path) -> Result<Option<KeyFileContents>, KeyFileError> {
 ///
 /// # Errors
 /// See [`KeyFileError`].
-pub fn from_text(name: &str, text: &str) -> Result<SealingKeys, KeyFileError> {
+pub(crate) fn from_text(name: &str, text: &str) -> Result<SealingKeys, KeyFileError> {
     let lines = Zeroizing::new(text.replace(';', "\n"));
     parse(Path::new(name), lines.as_bytes())
 }

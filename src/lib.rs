@@ -7,7 +7,7 @@
 //! | run a dealer in your process | [`dealer`], a [`store`], a [`keyfile`] and [`grpc`] |
 //! | check a database | [`audit`] |
 //!
-//! You need the other modules only where a signature names them. The crates whose types appear in this API are
+//! You need the other modules only where a signature names them. The crates whose types you need for calls are
 //! re-exported, so that you need not match their versions. The manual is in `docs/` of the repository, and
 //! `docs/api/embed.md` says what `razz-dealer serve` adds to an embedded dealer.
 //!
@@ -23,16 +23,13 @@
 #![doc = include_str!(concat!(env!("OUT_DIR"), "/example_2.md"))]
 
 #[doc(no_inline)]
-pub use {
-    anyhow, async_trait, clap, http_body, jsonwebtoken, opentelemetry_otlp, opentelemetry_sdk, prost, prost_types,
-    serde_json, sqlx, tokio, tonic, tower, tracing_subscriber, uuid, zeroize,
-};
+pub use {anyhow, prost, prost_types, tokio, tonic};
 
 // The modules are grouped by layer, from the bottom up. A module uses only modules in its own group and in earlier
 // groups.
 
 // Utilities that know nothing of poker. `world` is the only source of time and randomness.
-pub mod config;
+mod config;
 mod https;
 mod input;
 mod loopback;
@@ -46,23 +43,20 @@ pub mod world;
 
 // The pure core: rules, chips, records and proofs. It does no I/O and reads no clock.
 pub mod engine;
-#[doc(hidden)]
-pub mod evidence;
+mod evidence;
 pub mod fairness;
-pub mod history;
+mod history;
 pub mod identity;
 pub mod ledger;
 pub mod pb;
-pub mod record;
-pub mod replay;
+mod record;
+mod replay;
 
 // Storage, the signed log, and the consumers of the log's feed.
 pub mod keyfile;
-#[doc(hidden)]
-pub mod reports;
+mod reports;
 pub mod store;
-#[doc(hidden)]
-pub mod tlog;
+mod tlog;
 mod webhooks;
 
 // The service: executing requests, auditing the database, and serving the API.
@@ -71,10 +65,13 @@ pub mod dealer;
 pub mod grpc;
 
 // The top layer: the API client, the programs that use it, and the command line.
-pub mod cli;
+mod cli;
 pub mod client;
 mod console;
-#[doc(hidden)]
-pub mod cutter;
-pub mod lab;
+#[expect(missing_docs, reason = "only `internal` exports it")]
+mod cutter;
+mod lab;
 mod lists;
+
+#[doc(hidden)]
+pub mod internal;

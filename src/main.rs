@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use razz_dealer::cli;
+use razz_dealer::internal::cli;
 
 /// The allocator is mimalloc, because each API call allocates many small objects, and mimalloc handles those with less
 /// CPU time than glibc's allocator.

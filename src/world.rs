@@ -1,8 +1,8 @@
 //! The clock and the source of randomness. Other modules must get the time and random bytes from here.
 
 pub(crate) mod panics;
-#[doc(hidden)]
-pub mod test_timeouts;
+mod stopwatch;
+pub(crate) mod test_timeouts;
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,6 +11,13 @@ use std::time::{Duration, SystemTime};
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
+
+pub(crate) use internal::*;
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::stopwatch::Stopwatch;
+}
 
 /// A clock and a source of randomness. Clones share both.
 #[derive(Clone)]
@@ -53,12 +60,14 @@ impl World {
     /// Returns a deterministic world for demonstrations and tests. The clock begins at `start` and advances by `step`
     /// microseconds each time it is read. The random bytes depend only on the seed and the number of earlier draws, so
     /// they are predictable.
+    #[doc(hidden)]
     pub fn scripted(start: i64, step: i64, seed: u64) -> World {
         let clock = Clock::Scripted { next: AtomicI64::new(start), step };
         World(Arc::new(Inner { clock, entropy: Entropy::Scripted { seed, draws: AtomicU64::new(0) } }))
     }
 
     /// Returns a world for tests that uses the operating system's clock, and always fails to provide randomness.
+    #[doc(hidden)]
     pub fn without_entropy() -> World {
         World(Arc::new(Inner { clock: Clock::System, entropy: Entropy::Failing }))
     }
@@ -124,25 +133,6 @@ impl fmt::Debug for World {
             Entropy::Scripted { .. } => "World(scripted)",
             Entropy::Failing => "World(without entropy)",
         })
-    }
-}
-
-/// Measures elapsed time with a monotonic clock, so changes to the wall clock do not affect it.
-#[derive(Clone, Copy, Debug)]
-// Uses tokio's clock, so that it stays consistent with timers in tests that pause time.
-pub struct Stopwatch(tokio::time::Instant);
-
-impl Stopwatch {
-    /// Starts a new stopwatch.
-    #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
-    pub fn start() -> Stopwatch {
-        Stopwatch(tokio::time::Instant::now())
-    }
-
-    /// Returns the time since the stopwatch was started.
-    #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
-    pub fn elapsed(&self) -> Duration {
-        self.0.elapsed()
     }
 }
 

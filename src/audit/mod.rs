@@ -4,174 +4,33 @@
 //! Play can continue during an audit. The row of a table or wallet is a snapshot of its state. The audit replays the
 //! records up to that snapshot, and those records never change.
 //!
-//! The layers are, from the bottom: `data`, `context`, `checks`, `replay` and `run`. Start reading at `run`.
+//! The layers are, from the bottom: `data`, `context`, `checks`, `replay`, `run` and `entry`. Start reading at `run`.
 
 mod checks;
 mod context;
 mod data;
+mod entry;
 mod replay;
 mod run;
 
-use crate::ledger::TableId;
-use crate::record::Hash;
-use crate::store::{Store, StoreError};
-use context::{Findings, Inputs};
-use run::run_audit;
-
-#[doc(hidden)]
-pub use checks::books::replayed::ReplayedBooks;
+pub(crate) use checks::books::replayed::ReplayedBooks;
 pub(crate) use checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 pub(crate) use checks::decks::seeds::SEED_DAYS;
 pub(crate) use checks::log::signature::FALSE_SIGNATURE;
 pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
-#[doc(hidden)]
-pub use context::{Extent, Scope};
 pub use data::{AuditResult, Finding, FindingLocation, Progress, WarningKind};
-#[doc(hidden)]
-pub use data::{Baselines, Coverage, LogFinding, Report, Witness};
 pub(crate) use data::{
-    CHECKS_VERSION, ClosedBooks, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion, TableBaseline,
-    WalletBaseline,
+    CHECKS_VERSION, ClosedBooks, Coverage, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion,
+    TableBaseline, WalletBaseline,
 };
+pub(crate) use entry::check_only_schema;
+pub use entry::{AuditWarning, AuditWithWarnings, UnfinishedAudit, reconcile_with_warnings};
+pub(crate) use internal::*;
 
-/// An audit that could not finish.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("not finished after {} of about {} records", .so_far.progress.records, .so_far.progress.records_total())]
-pub struct UnfinishedAudit {
-    /// The results up to the failure.
-    pub so_far: AuditResult,
-    /// The error that stopped the audit.
-    pub source: StoreError,
-}
-
-/// Audits the whole database, or only one table and its hands. Calls `on_progress` periodically with the progress. A
-/// difference between the records and the log is reported as a [`Finding::Record`]. The result has no warnings: see
-/// [`reconcile_with_warnings`].
-///
-/// # Errors
-/// If the store fails. Corrupt data is reported as a finding, not as an error.
-pub async fn reconcile(
-    store: &dyn Store,
-    only: Option<TableId>,
-    on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> Result<AuditResult, UnfinishedAudit> {
-    Ok(reconcile_with_warnings(store, only, on_progress).await?.result)
-}
-
-/// The results of an audit, with its warnings.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct AuditWithWarnings {
-    /// The findings, and how much was checked.
-    pub result: AuditResult,
-    /// The warnings. The list is capped, but it has all those about late transfers, suspensions and stops of play.
-    pub warnings: Vec<AuditWarning>,
-    /// The number of warnings, including those that are not listed.
-    pub warning_count: u64,
-}
-
-/// An anomaly that may be fraud but may also be harmless, or a check that was not made.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct AuditWarning {
-    /// The kind of the warning. Unlike the text, it is stable. It converts into the API's [`crate::pb::WarningCode`].
-    pub kind: WarningKind,
-    /// A description for people.
-    pub text: String,
-}
-
-/// Like [`reconcile`], but also returns the warnings, such as those about play during a suspension.
-///
-/// # Errors
-/// If the store fails. Corrupt data is reported as a finding, not as an error.
-pub async fn reconcile_with_warnings(
-    store: &dyn Store,
-    only: Option<TableId>,
-    on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> Result<AuditWithWarnings, UnfinishedAudit> {
-    let (mut report, finished) = check(store, &Scope { only, ..Scope::default() }, on_progress).await;
-    if let Err(source) = finished {
-        return Err(UnfinishedAudit { so_far: report.into(), source });
-    }
-
-    let texts = std::mem::take(&mut report.warnings);
-    let listed = report.warning_kinds.iter().zip(texts);
-    let warnings = listed.map(|(&kind, text)| AuditWarning { kind, text }).collect();
-    Ok(AuditWithWarnings { warnings, warning_count: report.coverage.warnings, result: report.into() })
-}
-
-/// Like [`reconcile`], but also accepts checkpoints and keys. If the store fails, the report contains the findings up
-/// to that point. If only one table was checked, the returned hash is that table's last hash.
-#[doc(hidden)]
-pub async fn check(
-    store: &dyn Store,
-    scope: &Scope,
-    on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> (Report, Result<Hash, StoreError>) {
-    let (report, result) = Box::pin(run_audit(Inputs::new(store, scope), None, on_progress)).await;
-    (report, result.map(|finished| finished.table_hash))
-}
-
-/// Like [`check`] for all tables, but continues from the resume points that an `earlier` audit saved. Returns the new
-/// resume points, unless there is a finding about the log's hashes. The resume points move past any other damage, so
-/// the caller must keep the findings until the next full audit.
-///
-/// Adds each replayed transfer and hand to `books`, which are complete only after a full audit of all tables.
-#[doc(hidden)]
-pub async fn check_since(
-    store: &dyn Store,
-    scope: &Scope,
-    earlier: Option<&Baselines>,
-    extent: Extent,
-    books: Option<&ReplayedBooks>,
-    on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> (Report, Result<Option<Baselines>, StoreError>) {
-    let inputs = Inputs { earlier, extent, ..Inputs::new(store, scope) };
-    let (report, result) = Box::pin(run_audit(inputs, books, on_progress)).await;
-    (report, result.map(|finished| finished.baselines))
-}
-
-/// Checks only the schema. The report is empty if the store fails.
-pub(crate) async fn check_only_schema(store: &dyn Store) -> Report {
-    let mut findings = Findings::default();
-    _ = checks::schema::compare_schema(&Inputs::new(store, &Scope::default()), &mut findings).await;
-    findings.finish()
-}
-
-/// The summary of a table whose records are intact.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct IntactTable {
-    /// The number of records of the table and its hands.
-    pub records: u64,
-    /// The number of hands at the table.
-    pub hands: u64,
-    /// The table's last hash. It covers all hands, and every table record that precedes the latest hand.
-    pub hash: Hash,
-}
-
-/// The reason why a table could not be verified.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum VerifyTableError {
-    /// The audit found a problem.
-    #[error(transparent)]
-    Found(#[from] Finding),
-    /// The store failed.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-}
-
-/// Checks one table and its hands. Ignores findings about timestamps, because a demo or a test may use a simulated
-/// clock.
-///
-/// # Errors
-/// Returns the first finding, or the store's error.
-pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<IntactTable, VerifyTableError> {
-    let (report, result) = check(store, &Scope { only: Some(table), ..Scope::default() }, &mut |_| {}).await;
-    let hash = result?;
-    let AuditResult { progress, findings, .. } = report.into();
-    match findings.into_iter().find(|finding| !matches!(finding, Finding::Time { .. })) {
-        Some(finding) => Err(finding.into()),
-        None => Ok(IntactTable { records: progress.records, hands: progress.hands, hash }),
-    }
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::context::{Extent, Scope};
+    pub use super::data::{Baselines, Report, Witness};
+    pub use super::entry::{IntactTable, VerifyTableError, check, check_since, reconcile, verify_table};
 }

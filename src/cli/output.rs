@@ -50,7 +50,6 @@ pub(super) fn alert(line: &str) {
 }
 
 /// Prints the error that has ended a command. After a server, this waits only briefly for a full pipe.
-#[doc(hidden)]
 pub fn print_final_error(error: &anyhow::Error) {
     write_to_stderr(Level::ERROR, &format!("razz-dealer: {}\n", format_error_chain(error)));
     flush_stderr();

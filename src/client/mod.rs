@@ -3,6 +3,7 @@
 mod address;
 mod bearer;
 mod diagnosis;
+mod errors;
 mod follow;
 mod health;
 mod pool;
@@ -10,14 +11,11 @@ mod problem;
 mod request;
 mod view;
 
-use std::error::Error;
 use std::time::Duration;
 
 use tonic::client::Grpc;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
-use tonic::{Code, Status};
-use tonic_types::StatusExt;
 
 use crate::pb::audit_service_client::AuditServiceClient;
 use crate::pb::dealer_service_client::DealerServiceClient;
@@ -34,12 +32,21 @@ use crate::pb::watch_service_client::WatchServiceClient;
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
 pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
-pub use follow::{EventTimes, follow, follow_times};
-pub use health::{Health, check_health};
+pub(crate) use errors::{CallError, explain_connection_loss, is_unavailable, status_message};
+pub(crate) use follow::{EventTimes, follow_times};
+pub(crate) use internal::*;
 pub(crate) use pool::{Lease, Pool};
 pub(crate) use problem::{InvalidField, Problem, ProblemKind};
-pub use request::{FailedCall, Request, SuccessfulCall};
-pub use view::view_of;
+pub(crate) use request::{FailedCall, SuccessfulCall};
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::errors::{error_info_value, reason};
+    pub use super::follow::follow;
+    pub use super::health::{Health, check_health};
+    pub use super::request::Request;
+    pub use super::view::view_of;
+}
 
 /// The connect timeout of lazily connected clients.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -93,6 +100,7 @@ impl Client {
 
     /// Creates a client that connects at its first call, and reconnects after a lost connection. Must be called within
     /// a Tokio runtime.
+    #[doc(hidden)]
     pub fn lazy(addr: impl Into<Address>) -> Client {
         let addr = addr.into();
         let channel = addr.endpoint.clone().connect_timeout(CONNECT_TIMEOUT).connect_lazy();
@@ -114,59 +122,5 @@ fn new_client(channel: Connection) -> Client {
         server: ServerServiceClient::new(channel.clone()),
         watch: WatchServiceClient::new(channel.clone()).max_decoding_message_size(MAX_HISTORY_BYTES),
         raw: Grpc::new(channel).max_decoding_message_size(MAX_HISTORY_BYTES),
-    }
-}
-
-/// Returns the name of the status's `razz.dealer.v1.ErrorReason` without its prefix, or an empty string if the status
-/// has no reason.
-pub fn reason(status: &Status) -> String {
-    status.get_details_error_info().map(|info| info.reason).unwrap_or_default()
-}
-
-/// Returns the status message if `error` is a gRPC status.
-pub fn status_message(error: &(dyn Error + 'static)) -> Option<String> {
-    error.downcast_ref::<Status>().map(|status| status.message().to_owned())
-}
-
-/// Returns the value of `name` in the status's `ErrorInfo` metadata.
-pub fn error_info_value(status: &Status, name: &str) -> Option<String> {
-    status.get_details_error_info()?.metadata.get(name).cloned()
-}
-
-/// Returns whether `error` means that the dealer is unreachable or overloaded, or that the connection was lost during a
-/// call.
-pub fn is_unavailable(error: &(dyn Error + 'static)) -> bool {
-    let status = error.downcast_ref::<Status>();
-    error.is::<tonic::transport::Error>()
-        || status.is_some_and(|status| FailedCall::from(status.clone()).again)
-        || error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.again)
-}
-
-/// Replaces a transport error during a call with a readable message. A status that the dealer sent is recognised by
-/// having no source error, and is returned unchanged.
-pub(crate) fn explain_connection_loss(status: Status, address: &Address) -> Status {
-    if status.source().is_none() || !is_unavailable(&status) {
-        return status;
-    }
-    Status::unavailable(format!("the connection to the service at {address} was lost"))
-}
-
-/// The error of a failed call.
-#[derive(Debug)]
-pub enum CallError {
-    /// The dealer rejected the request, with this message.
-    Refused(String),
-    /// The call failed for a reason other than an invalid request.
-    Failed(anyhow::Error),
-}
-
-impl From<Status> for CallError {
-    fn from(status: Status) -> CallError {
-        match status.code() {
-            Code::InvalidArgument | Code::NotFound | Code::AlreadyExists | Code::FailedPrecondition | Code::Aborted => {
-                CallError::Refused(status.message().to_owned())
-            }
-            _ => CallError::Failed(status.into()),
-        }
     }
 }

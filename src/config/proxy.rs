@@ -4,7 +4,6 @@ use std::fmt;
 
 /// The proxy through which the dealer delivers webhooks and fetches an identity provider's keys.
 #[derive(Clone, clap::Args)]
-#[doc(hidden)]
 pub struct ProxyConfig {
     /// Connect to the https URLs of --webhook-url and --token-keys through this proxy, using CONNECT. The format is
     /// `http://USER:PASSWORD@HOST:PORT`, or the same with https. The user and password are optional. The variable

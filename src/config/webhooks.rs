@@ -12,7 +12,6 @@ const MAX_NAME_LEN: usize = 40;
 
 /// Webhook options. Dealers that share a database must have the same webhooks.
 #[derive(Clone, Debug, clap::Args)]
-#[doc(hidden)]
 #[expect(clippy::struct_field_names, reason = "they are the names of the options")]
 pub struct WebhooksConfig {
     /// Post finished hands, table changes and transfers to this URL, signed as Standard Webhooks. The database stores

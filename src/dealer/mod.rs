@@ -29,29 +29,33 @@ use std::sync::Arc;
 
 use tokio::sync::OwnedSemaphorePermit;
 
-pub use cancel::run_to_completion;
-#[doc(hidden)]
-pub use command::Payment;
+pub(crate) use cancel::run_to_completion;
 pub(crate) use command::{DeckRequest, Rights, SEVERAL_CASES};
-pub use command::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId, SettingsUpdate, TableRequest};
-pub use error::{DealerError, InvalidFields, LimitKind};
-pub use jobs::{IdleHands, Presence, SettlementRound};
-pub use limits::Limits;
-pub(crate) use query::{Attribution, BalancesPage, BalancesQuery, ChangePage, HandActors, ResultsWithNames};
-pub use query::{
-    CardProofs, DeckKey, Export, HandHistory, HandPage, ListedHand, Lobby, LobbyCursor, OpenHand, PendingStep,
-    TransferPage,
+pub(crate) use error::InvalidFields;
+pub(crate) use internal::*;
+pub(crate) use query::{
+    Attribution, BalancesPage, BalancesQuery, CardProofs, ChangePage, DeckOpening, ExportedHand, HandActors,
+    ListedHand, LobbyCursor, OpeningFilter, OpeningPage, PendingStep, RecordPage, ReportPage, ReportQuery,
+    ResultsWithNames,
 };
-pub(crate) use query::{DeckOpening, ExportedHand, OpeningFilter, OpeningPage, RecordPage, ReportPage, ReportQuery};
-pub(crate) use state::Script;
-#[doc(hidden)]
-pub use state::TableCopy;
-pub use state::{CacheSize, Decks, ScriptedDecks, TableCursor};
-pub use turn::{Turn, TurnClock};
-#[doc(hidden)]
-pub use view::CutWait;
-pub use view::{HandResponse, OpenedHand, TableChanged, TableResponse, WalletResponse};
-pub use watch::{HandUpdate, HandWatch, TableUpdate, TableWatch};
+pub(crate) use state::{CacheSize, Script, TableCopy};
+pub use state::{Decks, ScriptedDecks};
+pub(crate) use turn::TurnClock;
+pub(crate) use view::{CutWait, WalletResponse};
+pub(crate) use watch::HandUpdate;
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::command::{PLAYER, Payment, RequestContext, RequestId, SettingsUpdate, TableRequest};
+    pub use super::error::{DealerError, LimitKind};
+    pub use super::jobs::{IdleHands, Presence};
+    pub use super::limits::Limits;
+    pub use super::query::{DeckKey, Export, HandHistory, Lobby, OpenHand};
+    pub use super::state::TableCursor;
+    pub use super::turn::Turn;
+    pub use super::view::{HandResponse, OpenedHand, TableChanged, TableResponse};
+    pub use super::watch::{HandWatch, TableUpdate, TableWatch};
+}
 
 use crate::engine::Micros;
 use crate::evidence::Signer;
@@ -79,6 +83,7 @@ impl Dealer {
     }
 
     /// Like [`Dealer::new`], but with custom resource limits.
+    #[doc(hidden)]
     pub fn with_limits(
         store: Arc<dyn Store>,
         world: World,
@@ -179,11 +184,13 @@ impl Dealer {
     }
 
     /// Returns the size of the table cache.
+    #[doc(hidden)]
     pub fn cache_size(&self) -> CacheSize {
         self.state.cache.size()
     }
 
     /// Whether the dealer has the sealing key with this ID.
+    #[doc(hidden)]
     pub fn has_key(&self, id: &[u8]) -> bool {
         self.state.keys.ids().any(|key| key.0 == id)
     }
@@ -202,6 +209,7 @@ impl Dealer {
     ///
     /// # Errors
     /// [`DealerError::Crowded`] if another reconciliation is running.
+    #[doc(hidden)]
     pub fn begin_reconciliation(&self) -> Result<OwnedSemaphorePermit, DealerError> {
         self.state.permits.try_acquire_reconciliation()
     }

@@ -9,7 +9,7 @@
 //! `table` and `view`.
 
 mod hand;
-pub mod pots;
+pub(crate) mod pots;
 mod rules;
 mod table;
 mod values;
@@ -17,42 +17,44 @@ mod view;
 
 pub use hand::apply::InvalidEvent;
 pub use hand::betting::{Legal, Offer};
-pub use hand::decide::{DecideError, decide};
+pub use hand::decide::DecideError;
 pub use hand::event::{Action, Award, Command, Event, Street};
 pub use hand::opening::{CardKey, DealtIn, DeckOrigin, Opening, RecordedDeck, Settings};
 pub use hand::player::{Player, ShowdownStatus};
 pub use hand::rejection::Rejection;
 pub use hand::{Due, Hand, Outcome};
+pub(crate) use internal::*;
+pub use pots::Pot;
 pub use rules::stakes::{Stakes, StakesError};
 pub use rules::{
-    FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Preset, RULES_REVISION, Rake, RulesError,
-    SuitOrder,
+    FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Preset, Rake, RulesError, SuitOrder,
 };
 pub(crate) use table::auto_commands::AutoCommand;
 pub use table::clock::TurnTime;
 pub(crate) use table::decide::CallerKind;
-#[doc(hidden)]
-pub use table::event::LeaveCause;
-pub use table::event::{TableCommand, TableEvent};
+pub use table::event::{LeaveCause, TableCommand, TableEvent};
 pub use table::occupant::Occupant;
 pub use table::settings::{Departure, TableSettings, TableState};
-#[doc(hidden)]
-pub use table::stops::{ClockHold, PlayStatus, Stops, TournamentClock, TournamentKey};
-#[doc(hidden)]
 pub use table::tournament::{CurrentLevel, Level, Tournament, TournamentError};
 pub use table::{Table, TableChips};
-pub use values::card::{Card, CardSet, Deck, NotACard, Rank, Suit};
+pub use values::card::{Card, CardSet, Deck, Rank, Suit};
 pub use values::chips::Chips;
-#[doc(hidden)]
-pub use values::currency::{Currencies, Currency};
-#[doc(hidden)]
+pub use values::currency::Currency;
 pub use values::cut::{Cut, Pledge, Positions};
-pub use values::low::{Low, LowClass, low_in_words};
+pub use values::low::{Low, LowClass};
 pub use values::player_id::PlayerId;
-#[doc(hidden)]
 pub use values::player_name::PlayerName;
 pub use values::seat::{PerSeat, Seat, SeatSet};
 pub(crate) use values::time::Now;
 pub use values::time::{Clock, Micros, TimeUsed};
 pub use view::viewer::{CardVisibility, Viewer};
 pub use view::{SeatView, Standing, Status, View};
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::hand::decide::decide;
+    pub use super::rules::RULES_REVISION;
+    pub use super::table::stops::{ClockHold, PlayStatus, Stops, TournamentClock, TournamentKey};
+    pub use super::values::currency::Currencies;
+    pub use super::values::low::low_in_words;
+}

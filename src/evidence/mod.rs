@@ -19,7 +19,6 @@ pub(crate) mod saved;
 pub mod tree;
 
 pub use check::verdict_name;
-#[doc(hidden)]
 pub use check::verdict_with_warnings;
 pub(crate) use check::{CheckedHand, Deal, Failure, LogPosition, SealedCards, TrustedInputs, UNCUT_CAVEAT};
 pub use checkpoint::Checkpoint;
@@ -31,7 +30,7 @@ pub(crate) use json::decode as decode_text;
 pub use leaf::{Leaf, LeafError, Subject};
 pub(crate) use note::MAX_NAME_BYTES;
 pub use note::{Malformed, SignatureError, Signer, Verifier};
-pub(crate) use proof_file::{FORMAT as PROOF_FORMAT, MAX_KIB as MAX_PROOF_KIB};
-pub use proof_file::{InvalidProofFile, Proof, ProofFile};
+pub(crate) use proof_file::{FORMAT as PROOF_FORMAT, MAX_KIB as MAX_PROOF_KIB, Proof};
+pub use proof_file::{InvalidProofFile, ProofFile};
 pub(crate) use read::{AnyFile, EvidenceFile, MAX_KIB as MAX_FILE_KIB};
 pub use tree::{Frontier, Head, Subtree, TreeHash};

@@ -30,7 +30,7 @@ pub struct ProofFile {
 }
 
 #[derive(Clone)]
-pub enum Proof {
+pub(crate) enum Proof {
     /// The proof of one card. The length of `path` is not checked during parsing, so that verification can report a
     /// wrong length with its own error.
     Card {

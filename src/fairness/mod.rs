@@ -14,13 +14,17 @@ mod secret;
 mod stream;
 
 pub(crate) use commit::CommittedDeck;
-pub use commit::{
-    CardProof, Commitment, HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, PATH_NODES, ProofError, Revealed, Root,
-    SALT_BYTES, Salt, SaltsKey,
-};
-#[doc(hidden)]
-pub use cut::{pledge_of, positions_of};
-pub use handover::{CardSecret, HandoverError, check_card_key, hand_over, take_over};
-pub use order::{SEED_BYTES, Seed, bounded, order};
-pub use seal::{KEY_BYTES, KeyId, NONCE_BYTES, SealError, SealingKey, SealingKeys, open, seal, sealed_with};
+pub use commit::{CardProof, Commitment, HandRef, Multiproof, Node, ProofError, Revealed, Root, Salt, SaltsKey};
+pub(crate) use internal::*;
+pub use order::Seed;
+pub use seal::{KeyId, SealError, SealingKey, SealingKeys};
 pub use secret::{DeckSecret, SaltedDeck};
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::commit::{OpenedDeck, OpenedFrom, PATH_NODES, SALT_BYTES};
+    pub use super::cut::{pledge_of, positions_of};
+    pub use super::handover::{CardSecret, HandoverError, check_card_key, hand_over, take_over};
+    pub use super::order::{SEED_BYTES, bounded, order};
+    pub use super::seal::{KEY_BYTES, NONCE_BYTES, open, seal, sealed_with};
+}

@@ -6,7 +6,7 @@
 
 mod access;
 mod convert;
-pub mod echo;
+pub(crate) mod echo;
 mod layers;
 mod methods;
 mod net;
@@ -18,19 +18,24 @@ mod status;
 pub use access::Callers;
 pub(crate) use convert::books::books_row;
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
-pub use convert::{BadRequest, ended_hand, export_header, hand_history};
 pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_codes, audit_warning_counts,
     build_feed_response, history_with_actors,
 };
+pub(crate) use internal::*;
 pub(crate) use layers::connect::json::read::{Members as JsonMembers, read_members as read_json_members};
 pub use layers::limits::{Allowance, Allowances};
-pub use methods::ROLES;
 pub(crate) use net::admission::max_connections_for;
-pub use net::memory::MAX_CONNECTION_BYTES;
 pub use net::tls::TlsFiles;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use server::{Server, serve_calls};
 pub(crate) use services::{Call, InProcessApi, StaffClient};
 pub(crate) use site::PageServer;
-pub use status::DOMAIN;
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::convert::{ended_hand, hand_history};
+    pub use super::methods::ROLES;
+    pub use super::net::memory::MAX_CONNECTION_BYTES;
+    pub use super::status::DOMAIN;
+}

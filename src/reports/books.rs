@@ -134,7 +134,6 @@ impl PeriodBooks {
     }
 
     /// Returns the player's net winnings in the period.
-    #[doc(hidden)]
     pub const fn result(&self) -> i128 {
         self.during.result
     }

@@ -29,7 +29,6 @@ impl HandQuery {
     }
 
     /// Returns the currency that a hand must have, or `None` if any currency matches.
-    #[doc(hidden)]
     pub fn currency(&self) -> Option<&Currency> {
         self.currencies.single_currency().filter(|currency| self.table.is_none() || !currency.is_default())
     }

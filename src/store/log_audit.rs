@@ -23,7 +23,6 @@ pub struct KnownLeaf {
 /// Fields without a comment have the same meaning as in [`super::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are columns")]
-#[doc(hidden)]
 pub struct TableColumns {
     /// The sequence number of the record that the columns were copied from.
     pub seq: i64,
@@ -53,7 +52,6 @@ pub struct TableColumns {
 
 /// The columns of a hand that are audited because exports and timers find the hand by them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[doc(hidden)]
 pub struct HandColumns {
     pub hand: Uuid,
     pub number: i64,

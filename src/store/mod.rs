@@ -21,200 +21,98 @@ pub(crate) mod loss;
 mod migrations;
 pub(crate) mod months;
 mod parts;
-#[doc(hidden)]
-pub mod reports;
+pub(crate) mod reports;
 pub(crate) mod row_audit;
 pub(crate) mod schema;
-#[doc(hidden)]
-pub mod staff;
+#[expect(missing_docs, reason = "only `internal` exports it")]
+pub(crate) mod staff;
 pub(crate) mod stamps;
-#[doc(hidden)]
-pub mod suspension;
-#[doc(hidden)]
-pub mod tournaments;
+mod state;
+#[expect(missing_docs, reason = "only `internal` exports it")]
+pub(crate) mod suspension;
+#[expect(missing_docs, reason = "only `internal` exports it")]
+pub(crate) mod tournaments;
 mod wallet_lists;
-#[doc(hidden)]
-pub mod webhooks;
+pub(crate) mod webhooks;
 mod writable;
 
 pub mod postgres;
 pub mod sqlite;
 
-use std::time::Duration;
-
 use async_trait::async_trait;
 
-use crate::engine::{PerSeat, PlayerId, TableChips};
+use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};
-use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
+use crate::record::{ChainedRecord, Micros, Seq};
 
-pub use audit_reads::{AuditReads, AuditedHand, Orphan, Row, StoredRecord, StoredTransfer, StoredWallet, Total};
-#[doc(hidden)]
-pub use catch_up::{CatchUp, Progress};
-pub(crate) use commit::encode_guests;
-pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
-pub(crate) use commit::{idle_check_delay_ms, turn_check_delay_ms};
-#[doc(hidden)]
-pub use confirmations::Confirmations;
-pub(crate) use confirmations::{CallReads, ReadNumber};
-pub use deck_keys::{DeckKeys, SealedDeck, StoredDeck};
+pub use audit_reads::{Orphan, Total};
+pub(crate) use commit::{encode_guests, idle_check_delay_ms, turn_check_delay_ms};
+pub(crate) use confirmations::{CallReads, Confirmations, ReadNumber};
 pub use error::StoreError;
-pub use hand_lists::{HandEnd, HandLists, HandQuery, HandWithRecords};
+pub(crate) use internal::*;
 pub(crate) use link::LinkFault;
-#[doc(hidden)]
-pub use link::{Heartbeat, Link};
-pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransferScope};
-#[doc(hidden)]
-pub use log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
-#[doc(hidden)]
-pub use log_audit::{HandColumns, TableColumns};
-#[doc(hidden)]
-pub use log_audit::{KnownLeaf, LogAudit};
-#[doc(hidden)]
-pub use parts::Parts;
-#[doc(hidden)]
-pub use wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
+pub(crate) use wallet_lists::WalletLists;
 pub(crate) use writable::Writable;
 
-/// Identifies one run of the database server. A restart or a failover starts a new epoch, and may lose the latest
-/// commits. The store therefore rejects a commit that is based on data read in another epoch.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub struct Epoch(pub i64);
-
-/// The stored state of a table.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct StoredTable {
-    /// The ID of the table.
-    pub id: TableId,
-    /// The epoch in which the table was read.
-    pub epoch: Epoch,
-    /// The sequence number and hash of the record before `record`.
-    pub previous: Tip,
-    /// The table's last record, which holds the settings and the players.
-    pub record: ChainedRecord,
-    /// A copy of the players in `record`, which the database checks when chips move.
-    pub players: PerSeat<Option<PlayerId>>,
-    /// The chips at the table.
-    pub chips: TableChips,
-    /// The chips bought in, minus those taken off the table. Must equal the total of `chips`.
-    pub bank: i64,
-    /// The number of hands dealt.
-    pub hands: u64,
-    /// The latest hand.
-    pub latest: Option<LatestHand>,
-    /// The hash of the last record of the latest finished hand, or zeros if no hand has ended.
-    pub last_hand: Hash,
-}
-
-/// The latest hand of a table.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct LatestHand {
-    /// The ID of the hand.
-    pub id: HandId,
-    /// Whether the hand is neither settled nor voided.
-    pub is_open: bool,
-}
-
-/// The records of a hand.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct StoredHand {
-    /// The hand's records, in order. Empty if the hand does not exist.
-    pub records: Vec<ChainedRecord>,
-    /// The time since the last record was stored.
-    pub idle: Duration,
-}
-
-/// Identifies the last records of a table and of its latest hand. Used to check whether a cached table is up to date.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Position {
-    /// The epoch in which the position was read.
-    pub epoch: Epoch,
-    /// The sequence number and hash of the table's last record.
-    pub table: Tip,
-    /// The latest hand.
-    pub latest: Option<LatestHand>,
-    /// The sequence number and hash of the latest hand's last record.
-    pub hand: Tip,
-}
-
-/// The position that a table had when the caller last saw it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct SeenTable {
-    /// The ID of the table.
-    pub table: TableId,
-    /// The sequence number of the table's last record.
-    pub seq: Seq,
-    /// The ID of the table's latest hand.
-    pub hand: Option<HandId>,
-    /// The sequence number of the latest hand's last record.
-    pub hand_seq: Seq,
-}
-
-impl SeenTable {
-    /// Whether the table has changed since the caller saw it.
-    fn is_behind(&self, now: &Position) -> bool {
-        let hand = now.latest.map(|latest| latest.id);
-        (self.seq, self.hand, self.hand_seq) != (now.table.seq, hand, now.hand.seq)
-    }
-}
-
-/// An open hand and its idle time.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct OpenHand {
-    /// The ID of the hand's table.
-    pub table: TableId,
-    /// The ID of the hand.
-    pub hand: HandId,
-    /// The hand's number at its table.
-    pub number: u64,
-    /// The sequence number of the hand's last record.
-    pub seq: Seq,
-    /// The time since the last record was stored. Very large if the clock has been set back since then.
-    pub idle: Duration,
-}
-
-/// Totals over all open hands in a database.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct OpenHandTotals {
-    /// The number of open hands.
-    pub hands: u64,
-    /// The players' chips at tables with an open hand, in minor units. Only the default currency counts.
-    pub chips: u64,
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::audit_reads::{AuditReads, AuditedHand, Row, StoredRecord, StoredTransfer, StoredWallet};
+    pub use super::catch_up::{CatchUp, Progress};
+    pub use super::commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
+    pub use super::deck_keys::{DeckKeys, SealedDeck, StoredDeck};
+    pub use super::hand_lists::{HandEnd, HandLists, HandQuery, HandWithRecords};
+    pub use super::link::{Heartbeat, Link};
+    pub use super::lists::{ListedTable, LobbyFilter, TransferQuery, TransferScope};
+    pub use super::log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
+    pub use super::log_audit::{HandColumns, KnownLeaf, LogAudit, TableColumns};
+    pub use super::parts::Parts;
+    pub use super::state::{Epoch, LatestHand, OpenHand, OpenHandTotals, Position, SeenTable, StoredHand, StoredTable};
+    pub use super::wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter};
 }
 
 /// The dealer's database. Its methods return only committed data.
 #[async_trait]
 pub trait Store: AuditReads + DeckKeys + HandLists {
     /// Whether other processes may write concurrently, in which case a cached table can be stale.
+    #[doc(hidden)]
     fn is_shared(&self) -> bool;
 
     /// Returns the database's time, if the database has its own clock. Using this clock makes all dealers that share
     /// the database agree on the time.
+    #[doc(hidden)]
     fn now(&self) -> Option<Micros>;
 
     /// Loads a table, or returns `None` if it does not exist.
+    #[doc(hidden)]
     async fn table(&self, table: TableId) -> Result<Option<StoredTable>, StoreError>;
 
     /// Reads a table's current position. `latest` is the hand that the caller believes to be the latest.
+    #[doc(hidden)]
     async fn position(&self, table: TableId, latest: Option<HandId>) -> Result<Option<Position>, StoreError>;
 
     /// Loads the records of a hand.
+    #[doc(hidden)]
     async fn hand(&self, hand: HandId) -> Result<StoredHand, StoreError>;
 
     /// Looks up the ID of a hand by its table and number.
+    #[doc(hidden)]
     async fn hand_id(&self, table: TableId, number: u64) -> Result<Option<HandId>, StoreError>;
 
     /// Loads the wallet with this key, and returns it with the current epoch. A wallet that was never used is empty.
+    #[doc(hidden)]
     async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError>;
 
     /// Finds the table record that a request created. For a request to a hand, search the hand's records instead.
+    #[doc(hidden)]
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError>;
 
     /// Finds the wallet record that a deposit or withdrawal request created.
+    #[doc(hidden)]
     async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError>;
 
     /// Lists the transfers after a stream position, in the requested order. Pass `None` for the first page. No
     /// committed transfer is skipped or repeated.
+    #[doc(hidden)]
     async fn transfers(
         &self,
         query: &TransferQuery,
@@ -224,6 +122,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
 
     /// Lists the matching tables, newest first. The next page begins after the last row's key, which is the table's
     /// creation time and ID.
+    #[doc(hidden)]
     async fn lobby(
         &self,
         filter: &LobbyFilter,
@@ -232,51 +131,63 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     ) -> Result<Vec<Row<(Micros, TableId), ListedTable>>, StoreError>;
 
     /// Lists all tables, ordered by ID.
+    #[doc(hidden)]
     async fn tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<Row<TableId, StoredTable>>, StoreError>;
 
     /// Lists the open hands, ordered by table ID.
+    #[doc(hidden)]
     async fn open_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
     /// Lists the open hands that have been idle for longer than their `wake_after_ms`, ordered by table ID. The
     /// player to act in such a hand may still have time left.
+    #[doc(hidden)]
     async fn overdue_hands(&self, after: Option<TableId>, limit: u32) -> Result<Vec<OpenHand>, StoreError>;
 
     /// Lists the tables with work that is more than two seconds overdue, ordered by ID. The work is dealing the next
     /// hand, removing a player who is leaving, or handling a player who has no chips.
+    #[doc(hidden)]
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError>;
 
     /// Counts the open hands and the chips at their tables.
+    #[doc(hidden)]
     async fn in_play(&self) -> Result<OpenHandTotals, StoreError>;
 
     /// Loads the encrypted deck of a hand.
+    #[doc(hidden)]
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError>;
 
     /// Durably commits a command that is based on data read at `epoch`. Other commands may share the transaction, but
     /// cannot make this command fail. The command may still be committed if the caller stops waiting.
+    #[doc(hidden)]
     async fn commit(&self, epoch: Epoch, commit: Commit) -> Result<(), StoreError>;
 
     /// Ensures that the data read at `epoch` is durable. Data can be visible but not durable if a commit was cancelled
     /// while waiting for the standby, or if the server has just restarted. Call this before responding to a retry,
     /// because the response acknowledges the original commit.
+    #[doc(hidden)]
     async fn confirm(&self, _epoch: Epoch) -> Result<(), StoreError> {
         Ok(())
     }
 
     /// Notifies other dealers, asynchronously, that a table has changed. The notification only reduces latency, and may
     /// be lost.
+    #[doc(hidden)]
     fn announce(&self, _table: TableId) {}
 
     /// Waits for other dealers to announce changed tables. Cancelling the wait loses no announcement.
+    #[doc(hidden)]
     async fn announced(&self) -> Vec<TableId> {
         std::future::pending().await
     }
 
     /// Whether this store is currently receiving other dealers' announcements.
+    #[doc(hidden)]
     fn gets_announcements(&self) -> bool {
         false
     }
 
     /// Returns the tables in `seen` that have changed since the caller saw them.
+    #[doc(hidden)]
     async fn moved(&self, seen: &[SeenTable]) -> Result<Vec<TableId>, StoreError> {
         let mut moved = Vec::new();
         for seen_table in seen {
@@ -305,6 +216,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     fn parts(&self) -> Parts<'_>;
 
     /// Runs periodic maintenance, such as creating next month's partitions.
+    #[doc(hidden)]
     async fn maintain(&self) -> Result<(), StoreError> {
         Ok(())
     }

@@ -37,7 +37,6 @@ pub struct Parts<'a> {
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// Checks the link to the database. Only a store that several dealers write to needs it.
-    #[doc(hidden)]
     pub heartbeat: Option<&'a dyn Heartbeat>,
     /// The monthly partitions. Only Postgres has them.
     pub(crate) months: Option<&'a dyn MonthlyPartitions>,

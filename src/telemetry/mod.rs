@@ -35,24 +35,30 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 use tokio::task::spawn_blocking;
 use tracing_subscriber::filter::ParseError;
 
-pub use call::{Call, Method, describe_call, in_current_call};
+pub(crate) use call::{describe_call, in_current_call};
 pub(crate) use call_line::{CallKind, log_denied_page, log_failed_sign_in, log_refused_request};
 pub(crate) use credentials::{RoleCredentials, set_credential_source};
-pub use details::CallDetails;
-pub(crate) use details::{PeerAddress, Wait};
+pub(crate) use details::{CallDetails, PeerAddress, Wait};
+pub(crate) use internal::*;
 pub(crate) use journal::mark_for_stdout;
 pub(crate) use log::StderrLines;
-pub use metrics::{
-    ConnectionFault, Ending, Expiry, Gauges, count_closed, count_conflict, count_expired_clock,
-    count_failed_settlement, count_hand, has_metrics, set_certificate_expiry, set_gauges,
+pub(crate) use metrics::{
+    ConnectionFault, Expiry, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
+    has_metrics, set_certificate_expiry, set_gauges,
 };
 pub(crate) use names::RpcSystem;
 pub(crate) use signed_log::{LogGauges, set_log_source};
-pub use spans::{Batch, Step};
 pub(crate) use stderr::{flush_stderr, queue_stderr, write_to_stderr};
 pub(crate) use throttle::{LineClass, report_all_left_out_lines, report_left_out_lines};
-pub use traceparent::Caller;
 pub(crate) use webhooks::{WebhookStats, set_webhook_source};
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::call::{Call, Method};
+    pub use super::metrics::{Ending, count_hand};
+    pub use super::spans::{Batch, Step};
+    pub use super::traceparent::Caller;
+}
 
 use crate::world::World;
 

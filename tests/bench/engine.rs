@@ -10,12 +10,12 @@ use std::mem::size_of;
 use std::sync::Arc;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     CardSet, Chips, Command, DealtIn, Deck, DeckOrigin, Hand, Low, Opening, PlayerId, Preset, RULES_REVISION,
     RecordedDeck, Seat, Settings, Stakes, Table, decide,
 };
-use razz_dealer::fairness::{Commitment, HandRef, SaltsKey, Seed, order};
-use razz_dealer::lab::players::{self, Bots};
+use razz_dealer::internal::fairness::{Commitment, HandRef, SaltsKey, Seed, order};
+use razz_dealer::internal::lab::players::{self, Bots};
 
 const PLAYERS: u8 = 6;
 const HANDS: u64 = 500;
@@ -41,7 +41,7 @@ fn six_player_opening() -> Arc<Opening> {
         dealt_in: Seat::all().filter(|seat| seat.number() <= PLAYERS).map(dealt_in).collect(),
         time_used: Vec::new(),
         bond: RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] },
-        currency: razz_dealer::engine::Currency::default(),
+        currency: razz_dealer::internal::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,
     })

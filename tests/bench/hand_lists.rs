@@ -5,16 +5,16 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks, RequestContext, RequestId, TableRequest};
-use razz_dealer::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::lab::players::Bots;
-use razz_dealer::ledger::{HandId, TableId, results};
-use razz_dealer::record::{ChainedRecord, Micros, Stream, Tip};
-use razz_dealer::replay::PlayedHand;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
-use razz_dealer::store::{HandQuery, Store};
-use razz_dealer::world::{Stopwatch, World};
+use razz_dealer::internal::dealer::{Dealer, Decks, RequestContext, RequestId, TableRequest};
+use razz_dealer::internal::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::ledger::{HandId, TableId, results};
+use razz_dealer::internal::record::{ChainedRecord, Micros, Stream, Tip};
+use razz_dealer::internal::replay::PlayedHand;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use razz_dealer::internal::store::{HandQuery, Store};
+use razz_dealer::internal::world::{Stopwatch, World};
 use sqlx::types::Uuid;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 

@@ -5,13 +5,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks, Limits, RequestContext, RequestId, TableRequest};
-use razz_dealer::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, Decks, Limits, RequestContext, RequestId, TableRequest};
+use razz_dealer::internal::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
 
 /// The number of concurrent callers.
 const CALLERS: u32 = 128;

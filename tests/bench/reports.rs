@@ -8,17 +8,17 @@
 //! Each buy-in and cash-out has a row of the usual size among the transfers, and so does one payment in ten hands.
 
 use jiff::tz::TimeZone;
-use razz_dealer::engine::{Currencies, Currency, Micros, PlayerId};
-use razz_dealer::evidence::Head;
-use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::suspicion::Detector;
-use razz_dealer::reports::{Grouping, Period, PeriodBooks, Snapshot, count};
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
-use razz_dealer::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp};
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{PaymentQuery, Store};
-use razz_dealer::world::Stopwatch;
+use razz_dealer::internal::engine::{Currencies, Currency, Micros, PlayerId};
+use razz_dealer::internal::evidence::Head;
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::reports::suspicion::Detector;
+use razz_dealer::internal::reports::{Grouping, Period, PeriodBooks, Snapshot, count};
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use razz_dealer::internal::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{PaymentQuery, Store};
+use razz_dealer::internal::world::Stopwatch;
 use support::database;
 use support::room::{Plan, Relationship, SESSION_HANDS, player_id};
 

@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use razz_dealer::client::{Address, Client};
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::{Address, Client};
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::command::{Process, ServeProcess, lines_with_timeout};
 use support::requests::{self, TABLE};

@@ -1,11 +1,11 @@
 //! Tests R47: once the deck is cut, no player's action changes the cards that any seat receives.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Card, Command, Cut, Deck, DeckOrigin, Event, PerSeat, Preset, RecordedDeck, Seat, Settings, Stakes, Table,
     TableCommand, TableSettings,
 };
-use razz_dealer::fairness::{pledge_of, positions_of};
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::fairness::{pledge_of, positions_of};
+use razz_dealer::internal::lab::players::Dice;
 use support::random_tables::{NOW, chips, player};
 
 /// A hand dealt from a sorted deck.

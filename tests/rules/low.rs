@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{Card, CardSet, Low, LowClass, low_in_words};
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::engine::{Card, CardSet, Low, LowClass, low_in_words};
+use razz_dealer::internal::lab::players::Dice;
 
 /// A hand's value according to the oracle. The smaller value is the better hand.
 ///

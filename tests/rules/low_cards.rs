@@ -1,7 +1,7 @@
 //! Tests which cards the API lists as a player's low, and in what order (R28, R33).
 
-use razz_dealer::engine::{Card, View, Viewer};
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::engine::{Card, View, Viewer};
+use razz_dealer::internal::lab::players::Dice;
 use razz_dealer::pb;
 use support::engine_hands::random_hands;
 use support::low_cards::{find_mismatch, hand_message};

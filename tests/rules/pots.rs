@@ -3,8 +3,8 @@
 
 use std::cmp::Ordering;
 
-use razz_dealer::engine::pots::{self, Pot, Winner};
-use razz_dealer::engine::{Card, CardSet, Chips, OddChip, PerSeat, Seat, SeatSet, Suit, SuitOrder};
+use razz_dealer::internal::engine::pots::{self, Pot, Winner};
+use razz_dealer::internal::engine::{Card, CardSet, Chips, OddChip, PerSeat, Seat, SeatSet, Suit, SuitOrder};
 
 /// A pot in the reference implementation: its chips, and the live seats that can win it.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Clock, Command, DealtIn, Deck, DeckOrigin, Due, Event, Hand, HouseRules, LosingHands, Opening,
     Preset, Rake, RecordedDeck, Seat, Settings, Stakes, decide,
 };
-use razz_dealer::lab::players::deck;
+use razz_dealer::internal::lab::players::deck;
+use razz_dealer::internal::record::HandRecord;
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::HandRecord;
 use support::random_tables::{chips, player};
 
 /// Returns settings with a rake of one chip for each full 20.
@@ -33,7 +33,7 @@ fn opening(rules_revision: u32, number: u64, stacks: &[(u8, u64)]) -> Arc<Openin
         dealt_in,
         time_used: Vec::new(),
         bond,
-        currency: razz_dealer::engine::Currency::default(),
+        currency: razz_dealer::internal::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,
     })

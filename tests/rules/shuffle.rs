@@ -9,10 +9,12 @@ use std::path::PathBuf;
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
-use razz_dealer::engine::{Card, Deck};
-use razz_dealer::fairness::{DeckSecret, KeyId, SaltsKey, SealError, SealingKey, Seed, bounded, open, order, seal};
-use razz_dealer::keyfile::{KeyFileError, load_or_create};
-use razz_dealer::world::World;
+use razz_dealer::internal::engine::{Card, Deck};
+use razz_dealer::internal::fairness::{
+    DeckSecret, KeyId, SaltsKey, SealError, SealingKey, Seed, bounded, open, order, seal,
+};
+use razz_dealer::internal::keyfile::{KeyFileError, load_or_create};
+use razz_dealer::internal::world::World;
 
 const TABLE: [u8; 16] = ascending_bytes(0x10);
 const HAND: u64 = 7;

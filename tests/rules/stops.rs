@@ -1,6 +1,6 @@
 //! Tests how pauses, outages and stops of all play affect a tournament's clock (R43). All times are in seconds.
 
-use razz_dealer::engine::{Level, Micros, PlayStatus, Stakes, Tournament, TournamentClock};
+use razz_dealer::internal::engine::{Level, Micros, PlayStatus, Stakes, Tournament, TournamentClock};
 use support::random_tables::chips;
 
 use self::ClockStep::{EnableHeartbeats, Heartbeat, Pause, Reopen, Resume, Stop};

@@ -1,10 +1,10 @@
 //! Tests the engine's and the ledger's value types at the limits of their ranges.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Chips, Clock, Currency, Level, Micros, PlayerId, PlayerName, Rake, RulesError, Stakes, StakesError, Tournament,
     TournamentError,
 };
-use razz_dealer::ledger::{Transfer, TransferKind};
+use razz_dealer::internal::ledger::{Transfer, TransferKind};
 use support::test_dealer::{chips, player, settings};
 
 #[test]

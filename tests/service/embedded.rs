@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::grpc::Incoming;
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::requests::{settings, take_seat};
 use support::test_dealer::{TestDb, sealing_key};
 use support::test_server::TestServer;

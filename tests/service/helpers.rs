@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::store::Store;
+use razz_dealer::internal::store::Store;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TestDb, player};
 use support::wait::{eventually_blocking, eventually_within};

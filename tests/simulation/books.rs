@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use razz_dealer::client::Client;
-use razz_dealer::engine::Event;
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::TransferKind;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Event;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::TransferKind;
+use razz_dealer::internal::record::{HandRecord, WalletRecord};
 use razz_dealer::pb;
-use razz_dealer::record::{HandRecord, WalletRecord};
 use support::command;
 use support::test_dealer::{TestDb, player};
 use support::test_server::TestServer;
@@ -336,7 +336,7 @@ async fn check_balances(client: &mut Client, entries: &[Entry], at: i64) {
 
 /// Checks that the books of a period that ends now equal the stored balances.
 async fn check_current_books(client: &mut Client, currency: &str) {
-    let end_time = Some(timestamp(razz_dealer::world::World::system().now()));
+    let end_time = Some(timestamp(razz_dealer::internal::world::World::system().now()));
     let request = pb::GetPeriodBooksRequest { currency: currency.into(), end_time, ..Default::default() };
 
     let summed = client.reports.get_period_books(request).await.expect("the books").into_inner();

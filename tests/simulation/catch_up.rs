@@ -8,10 +8,10 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use futures_util::FutureExt;
-use razz_dealer::dealer::Dealer;
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::store::{CatchUp, Progress, Store, StoreError, StoredHand, StoredTable};
+use razz_dealer::internal::dealer::Dealer;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::store::{CatchUp, Progress, Store, StoreError, StoredHand, StoredTable};
 use tokio::task::{JoinSet, LocalSet};
 
 use crate::caller::Caller;

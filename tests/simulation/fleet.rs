@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, IdleHands};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::lab::players::Dice;
-use razz_dealer::store::{Epoch, Link, StoreError};
-use razz_dealer::tlog::LogError;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, IdleHands};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::store::{Epoch, Link, StoreError};
+use razz_dealer::internal::tlog::LogError;
+use razz_dealer::internal::world::World;
 use tokio::sync::{Notify, oneshot};
 
 use crate::catch_up::CatchUpChecker;

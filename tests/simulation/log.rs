@@ -6,8 +6,8 @@ use std::ops::Range;
 use std::sync::LazyLock;
 
 use async_trait::async_trait;
-use razz_dealer::evidence::{Checkpoint, Frontier, Leaf, Signer, Subject, Subtree};
-use razz_dealer::store::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
+use razz_dealer::internal::evidence::{Checkpoint, Frontier, Leaf, Signer, Subject, Subtree};
+use razz_dealer::internal::store::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
 
 use crate::memory::Data;
 use crate::scheduler::SimulatedStore;

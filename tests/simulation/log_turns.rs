@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::store::Link;
-use razz_dealer::tlog::{Log, LogError, Progress};
+use razz_dealer::internal::store::Link;
+use razz_dealer::internal::tlog::{Log, LogError, Progress};
 
 use crate::memory::{Data, MemoryStore};
 use crate::scheduler::{Scheduler, SimulatedStore};

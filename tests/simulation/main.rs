@@ -35,12 +35,12 @@ use std::rc::Rc;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use razz_dealer::audit;
-use razz_dealer::engine::Currency;
-use razz_dealer::evidence::verdict_with_warnings;
-use razz_dealer::fairness::Root;
-use razz_dealer::lab::players::Dice;
-use razz_dealer::record::{Hash, Seq, Stream, chain};
+use razz_dealer::internal::audit;
+use razz_dealer::internal::engine::Currency;
+use razz_dealer::internal::evidence::verdict_with_warnings;
+use razz_dealer::internal::fairness::Root;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use support::forger;
 use tokio::task::{JoinSet, LocalSet};
 
@@ -193,7 +193,7 @@ fn inject_faults(fleet: &Fleet, dice: &mut Dice, dealers: u64) {
 /// Returns a hash of the last record of every hand and table.
 fn fingerprint(fleet: &Fleet) -> Hash {
     let data = fleet.store.data();
-    let stream = Stream::Table(razz_dealer::ledger::TableId([0; 16]));
+    let stream = Stream::Table(razz_dealer::internal::ledger::TableId([0; 16]));
     let hands = data.hands.values().filter_map(|hand| hand.records.last());
     let all = hands.chain(data.tables.values().filter_map(|table| table.records.last()));
     all.fold(Hash::default(), |hash, last| chain(hash, &stream, Seq(1), &last.record.hash.0))

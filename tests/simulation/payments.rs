@@ -6,10 +6,10 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, DealerError, Payment};
-use razz_dealer::engine::{Currency, PlayerId};
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{Seq, Transfer, TransferKind};
+use razz_dealer::internal::dealer::{Dealer, DealerError, Payment};
+use razz_dealer::internal::engine::{Currency, PlayerId};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
 
 use crate::caller::{Caller, context};
 use crate::fleet::{Fleet, STEP, is_retryable};

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
-use razz_dealer::engine::PlayerId;
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::record::{ChainedRecord, Micros};
-use razz_dealer::store::{
+use razz_dealer::internal::engine::PlayerId;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::record::{ChainedRecord, Micros};
+use razz_dealer::internal::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
     ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
     SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use razz_dealer::engine::{Chips, Event, LeaveCause, Micros, Seat, Stakes, TableEvent, Tournament};
-use razz_dealer::ledger::TableId;
-use razz_dealer::record::{HandRecord, TableRecord};
+use razz_dealer::internal::engine::{Chips, Event, LeaveCause, Micros, Seat, Stakes, TableEvent, Tournament};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::record::{HandRecord, TableRecord};
 
 use crate::memory::Data;
 

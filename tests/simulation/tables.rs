@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Chips, Clock, Currency, Cut, Level, Micros, PlayerId, Preset, Rake, Seat, Settings, Stakes, TableSettings,
     Tournament,
 };
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::lab::players::Dice;
 
 /// The properties that distinguish one simulated table from the others.
 #[derive(Clone, Copy)]

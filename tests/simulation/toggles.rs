@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks, RequestContext, RequestId, TableRequest};
-use razz_dealer::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::ledger::TableId;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, Decks, RequestContext, RequestId, TableRequest};
+use razz_dealer::internal::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::world::World;
 
 use crate::memory::MemoryStore;
 

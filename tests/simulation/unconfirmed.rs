@@ -10,13 +10,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::future::LocalBoxFuture;
-use razz_dealer::dealer::{Dealer, DealerError, HandResponse, RequestContext, TableRequest, TableResponse};
-use razz_dealer::engine::{Action, PlayerId, Seat, Viewer};
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::Tip;
-use razz_dealer::replay::PlayedHand;
-use razz_dealer::store::{StoredRecord, TransferQuery, TransferScope};
+use razz_dealer::internal::dealer::{Dealer, DealerError, HandResponse, RequestContext, TableRequest, TableResponse};
+use razz_dealer::internal::engine::{Action, PlayerId, Seat, Viewer};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::Tip;
+use razz_dealer::internal::replay::PlayedHand;
+use razz_dealer::internal::store::{StoredRecord, TransferQuery, TransferScope};
 use tokio::task::{JoinSet, LocalSet};
 
 use crate::caller::{Caller, context};

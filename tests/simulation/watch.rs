@@ -13,8 +13,8 @@ mod streams;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Decks, TableWatch};
-use razz_dealer::engine::{Settings, TableCommand, Viewer};
+use razz_dealer::internal::dealer::{Decks, TableWatch};
+use razz_dealer::internal::engine::{Settings, TableCommand, Viewer};
 use support::test_dealer::{HOUR_MS, TestDealer, chips, context, player, sealing_key, settings, viewer};
 use tokio::time::timeout;
 

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
 use support::faults::{Fault, FaultyStore};
 
 #[tokio::test]

@@ -9,9 +9,9 @@ use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use razz_dealer::client::Client;
-use razz_dealer::keyfile;
-use razz_dealer::world::World;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::keyfile;
+use razz_dealer::internal::world::World;
 
 pub use crate::program::program;
 use crate::timeouts;

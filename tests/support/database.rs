@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore, migrate};
-use razz_dealer::world::World;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use razz_dealer::internal::world::World;
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, SqliteConnection};
 use tokio::sync::OnceCell;
 

@@ -1,13 +1,13 @@
 //! Plays hands with the engine alone, either at random with random rules, or following a recorded hand history.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Command, Deck, DeckOrigin, Hand, Micros, Outcome, PlayerId, Preset, Rake, RecordedDeck, Settings,
     Stakes, Table, TableCommand, TableEvent, Viewer,
 };
-use razz_dealer::history::phh::{MoveKind, RecordedHand};
-use razz_dealer::history::{EndedHand, KnownCards, hand_game_events};
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{HandId, TableId};
+use razz_dealer::internal::history::phh::{MoveKind, RecordedHand};
+use razz_dealer::internal::history::{EndedHand, KnownCards, hand_game_events};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{HandId, TableId};
 
 use crate::random_tables;
 

@@ -7,16 +7,16 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
-use razz_dealer::engine::PlayerId;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{ChainedRecord, Micros, Seq};
-use razz_dealer::store::{
+use razz_dealer::internal::engine::PlayerId;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::{ChainedRecord, Micros, Seq};
+use razz_dealer::internal::store::{
     AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords,
     ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, Row,
     SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
     StoredWallet, Total, TransferQuery,
 };
-use razz_dealer::world::World;
+use razz_dealer::internal::world::World;
 use tokio::sync::Notify;
 
 use crate::wait::WithTimeout;

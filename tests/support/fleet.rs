@@ -4,14 +4,14 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use razz_dealer::audit::{self, Finding};
-use razz_dealer::client::Client;
-use razz_dealer::dealer::Dealer;
-use razz_dealer::grpc::Incoming;
-use razz_dealer::keyfile;
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::world::World;
+use razz_dealer::internal::audit::{self, Finding};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::Dealer;
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::keyfile;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::world::World;
 use sqlx::{Connection, PgConnection};
 use tempfile::TempDir;
 

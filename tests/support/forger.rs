@@ -4,16 +4,16 @@
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Clock, Command, DeckOrigin, Event, Hand, Micros, Opening, RecordedDeck, Seat, Table, TableEvent, Viewer, decide,
 };
-use razz_dealer::evidence::tree::inclusion_ranges;
-use razz_dealer::evidence::{Checkpoint, Evidence, Frontier, Inclusion, Leaf, Signer, Subject, verdict_name};
-use razz_dealer::fairness::{Commitment, DeckSecret, HandRef, OpenedDeck, OpenedFrom, SaltsKey, Seed};
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{HandId, TableId};
+use razz_dealer::internal::evidence::tree::inclusion_ranges;
+use razz_dealer::internal::evidence::{Checkpoint, Evidence, Frontier, Inclusion, Leaf, Signer, Subject, verdict_name};
+use razz_dealer::internal::fairness::{Commitment, DeckSecret, HandRef, OpenedDeck, OpenedFrom, SaltsKey, Seed};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::{ChainedRecord, HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, Stream, Tip};
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{ChainedRecord, HandRecord, HandStart, Hash, OpenDeck, Origin, Proof, Stream, Tip};
 
 use crate::{engine_hands, random_tables};
 

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use razz_dealer::record::{HandRecord, Origin, TableRecord, WalletRecord};
+use razz_dealer::internal::record::{HandRecord, Origin, TableRecord, WalletRecord};
 use sqlx::postgres::PgConnection;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::types::Uuid;

@@ -68,7 +68,10 @@ fn is_health_check(line: &str) -> bool {
 /// Warnings about slow work, each paired with the normal text that replaces it, because anything can be slow on a busy
 /// machine. Each has one form for the log file, and one for the collector.
 const SLOW_WARNINGS: [(&str, &str); 4] = [
-    ("WARN razz_dealer::telemetry::call_line: command", "INFO razz_dealer::telemetry::call_line: command"),
+    (
+        "WARN razz_dealer::internal::telemetry::call_line: command",
+        "INFO razz_dealer::internal::telemetry::call_line: command",
+    ),
     ("WARN razz_dealer command rejected", "INFO razz_dealer command rejected"),
     (" WARN sqlx::query: slow statement: execution time exceeded alert threshold", "DEBUG sqlx::query:"),
     ("WARN razz_dealer slow statement: execution time exceeded alert threshold", "DEBUG razz_dealer None"),

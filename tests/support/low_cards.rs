@@ -3,12 +3,12 @@
 
 use std::cmp::Reverse;
 
-use razz_dealer::dealer::{HandHistory, HandResponse};
-use razz_dealer::engine::{Hand, Micros, View};
-use razz_dealer::history::KnownCards;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::Tip;
-use razz_dealer::{grpc, pb};
+use razz_dealer::internal::dealer::{HandHistory, HandResponse};
+use razz_dealer::internal::engine::{Hand, Micros, View};
+use razz_dealer::internal::history::KnownCards;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::Tip;
+use razz_dealer::internal::{grpc, pb};
 
 /// Describes the first seat whose `low_cards` are not the best low of its visible cards, if there is such a seat.
 pub fn find_mismatch(hand: &pb::Hand) -> Option<String> {

@@ -3,20 +3,20 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Command, Currency, DeckOrigin, Event, PerSeat, PlayerId, Preset, Rake, RecordedDeck, Seat, Settings,
     Stakes, Table, TableCommand, TableEvent, TableSettings,
 };
-use razz_dealer::fairness::{DeckSecret, HandRef, SealingKey, Seed, seal};
-use razz_dealer::ledger::{HOUSE, HandId, TableId, Transfer, TransferKind, results};
-use razz_dealer::record::{
+use razz_dealer::internal::fairness::{DeckSecret, HandRef, SealingKey, Seed, seal};
+use razz_dealer::internal::ledger::{HOUSE, HandId, TableId, Transfer, TransferKind, results};
+use razz_dealer::internal::record::{
     ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Stream, TableRecord, Tip, WalletRecord,
 };
-use razz_dealer::replay::PlayedWallet;
-use razz_dealer::store::{
+use razz_dealer::internal::replay::PlayedWallet;
+use razz_dealer::internal::store::{
     Act, Commit, Deal, End, Epoch, LatestHand, NewTransfer, RequestKey, SealedDeck, Store, StoreError, TableChange,
 };
-use razz_dealer::world::World;
+use razz_dealer::internal::world::World;
 
 use crate::test_dealer::HOUR_MS;
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, RequestContext};
-use razz_dealer::engine::{Stops, TableCommand, TableSettings, Viewer};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::dealer::{Dealer, RequestContext};
+use razz_dealer::internal::engine::{Stops, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::ledger::TableId;
 use razz_dealer::pb;
 
 use crate::requests::{TABLE, fresh_id};

@@ -1,8 +1,8 @@
 //! Sample hand histories in the PHH format, and helpers to parse and edit them.
 
-use razz_dealer::engine::Preset;
-use razz_dealer::history::phh::play::{FallbackRules, replay};
-use razz_dealer::history::phh::{HandReader, ParsedEntry, ParsedHand, RecordedHand};
+use razz_dealer::internal::engine::Preset;
+use razz_dealer::internal::history::phh::play::{FallbackRules, replay};
+use razz_dealer::internal::history::phh::{HandReader, ParsedEntry, ParsedHand, RecordedHand};
 
 /// Parses the first hand in `text`.
 pub fn parse_hand(text: &str) -> Result<Box<ParsedHand>, String> {

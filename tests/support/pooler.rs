@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use razz_dealer::store::postgres::PostgresSettings;
+use razz_dealer::internal::store::postgres::PostgresSettings;
 use sqlx::postgres::PgConnectOptions;
 use sqlx::{Connection, PgConnection, Row};
 use tempfile::TempDir;

@@ -1,10 +1,10 @@
 //! Generates random tables that cover every house rule, unusual stakes and many short stacks.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Card, Chips, Clock, Deck, FirstToShow, HeadsUpCap, HouseRules, LosingHands, Micros, MuckedHands, OddChip, PlayerId,
     Preset, Rake, Seat, Settings, Stakes, SuitOrder, Table, TableCommand,
 };
-use razz_dealer::lab::players::{self, Dice};
+use razz_dealer::internal::lab::players::{self, Dice};
 
 /// A fixed timestamp. No rule of a hand depends on the time.
 pub const NOW: Micros = Micros(0);

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, DeckOrigin, Event, PlayerId, RecordedDeck, TableEvent, TableState};
-use razz_dealer::ledger::{HandId, TableId, Transfer};
+use razz_dealer::internal::engine::{Chips, DeckOrigin, Event, PlayerId, RecordedDeck, TableEvent, TableState};
+use razz_dealer::internal::ledger::{HandId, TableId, Transfer};
+use razz_dealer::internal::record::{HandRecord, Micros, Origin, Seq, TableRecord, WalletRecord};
+use razz_dealer::internal::store::{Store, TransferQuery, TransferScope};
 use razz_dealer::pb;
-use razz_dealer::record::{HandRecord, Micros, Origin, Seq, TableRecord, WalletRecord};
-use razz_dealer::store::{Store, TransferQuery, TransferScope};
 
 use crate::six_max::{Reply, Request, hand_id, player_id, table_id};
 

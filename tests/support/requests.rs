@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb::{self, Coded};
 
 pub const TABLE: &str = "0198c0de-0000-7000-8000-0000000000aa";
@@ -183,7 +183,7 @@ pub fn open_deck(hand_id: &str) -> pb::OpenDeckRequest {
 }
 
 /// Creates 700 tables with 200 levels each.
-pub async fn create_large_tables(client: &razz_dealer::client::Client) {
+pub async fn create_large_tables(client: &razz_dealer::internal::client::Client) {
     let level = |number: i64| pb::Level {
         stakes: Some(pb::Stakes { small_bet: 10 * number, ante: Some(1), bring_in: 2 }),
         duration: (number < 200).then_some(prost_types::Duration { seconds: 60, nanos: 0 }),

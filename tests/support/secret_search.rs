@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::path::Path;
 
-use razz_dealer::engine::Card;
+use razz_dealer::internal::engine::Card;
 
 /// The filter has `2^FILTER_BITS` bits. With the 40,000 secrets of 40 hands, one file offset in 100 passes the filter.
 const FILTER_BITS: u32 = 22;

@@ -1,9 +1,9 @@
 //! A six-player test table, and requests for it that can be stored and retried unchanged.
 
-use razz_dealer::client::{Client, view_of};
-use razz_dealer::engine::{Action, PlayerId, View};
-use razz_dealer::lab::players::Bots;
-use razz_dealer::ledger::{HandId, TableId};
+use razz_dealer::internal::client::{Client, view_of};
+use razz_dealer::internal::engine::{Action, PlayerId, View};
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::ledger::{HandId, TableId};
 use razz_dealer::pb::{self, Coded};
 use tonic::Status;
 

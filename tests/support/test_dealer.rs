@@ -4,23 +4,23 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use razz_dealer::audit;
-use razz_dealer::dealer::{
+use razz_dealer::internal::audit;
+use razz_dealer::internal::dealer::{
     Dealer, DealerError, Decks, HandResponse, RequestContext, RequestId, TableChanged, TableCursor, TableRequest,
     TableResponse, TableWatch,
 };
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Currency, HouseRules, Level, Micros, PlayerId, Preset, Seat, Settings, Stakes, TableCommand,
     TableSettings, Tournament, Viewer,
 };
-use razz_dealer::fairness::{SealingKey, SealingKeys};
-use razz_dealer::lab::players::Bots;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{HandRecord, Seq, TableRecord};
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
+use razz_dealer::internal::fairness::{SealingKey, SealingKeys};
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::{HandRecord, Seq, TableRecord};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
 use tempfile::TempDir;
 use tokio::task::JoinHandle;
 
@@ -371,6 +371,6 @@ impl TestDealer {
 }
 
 /// Returns `rules` with a different setting for who may see mucked hands.
-pub fn with_mucked(rules: HouseRules, mucked_hands: razz_dealer::engine::MuckedHands) -> HouseRules {
+pub fn with_mucked(rules: HouseRules, mucked_hands: razz_dealer::internal::engine::MuckedHands) -> HouseRules {
     HouseRules { mucked_hands, ..rules }
 }

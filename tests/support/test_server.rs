@@ -3,15 +3,15 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use razz_dealer::client::{Client, view_of};
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::engine::View;
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::grpc::{self, Incoming};
-use razz_dealer::lab::players::{Bots, deck};
+use razz_dealer::internal::client::{Client, view_of};
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::engine::View;
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::grpc::{self, Incoming};
+use razz_dealer::internal::lab::players::{Bots, deck};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::world::World;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;

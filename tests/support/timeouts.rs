@@ -6,8 +6,8 @@
 use std::env;
 use std::ffi::OsString;
 
-pub use razz_dealer::world::test_timeouts::VARIABLE;
-use razz_dealer::world::test_timeouts::lengthen_queue_timeouts;
+pub use razz_dealer::internal::world::test_timeouts::VARIABLE;
+use razz_dealer::internal::world::test_timeouts::lengthen_queue_timeouts;
 
 /// Lengthens the queue timeouts of all dealers and stores in this process.
 pub fn tolerate_busy_machine() {

@@ -7,7 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 use std::{env, fs};
 
-use razz_dealer::evidence::{Verifier, verdict_with_warnings};
+use razz_dealer::internal::evidence::{Verifier, verdict_with_warnings};
 
 use crate::forger;
 

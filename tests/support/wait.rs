@@ -7,7 +7,7 @@ use std::fmt::Display;
 use std::panic::Location;
 use std::time::Duration;
 
-use razz_dealer::world::Stopwatch;
+use razz_dealer::internal::world::Stopwatch;
 use tokio::time::{sleep, timeout};
 
 /// The default timeout of a wait. It is generous, because only a failing test waits this long.

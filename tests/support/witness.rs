@@ -9,11 +9,11 @@ use std::path::Path;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use razz_dealer::client::Client;
-use razz_dealer::evidence::{Checkpoint, Frontier, Head, Leaf, Signer, Subject};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::evidence::{Checkpoint, Frontier, Head, Leaf, Signer, Subject};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::tlog::Log;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::tlog::Log;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use tokio::task::JoinSet;
 

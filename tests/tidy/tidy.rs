@@ -121,6 +121,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("cli", ALL),
     ("main", ALL),
     ("lib", ALL),
+    ("internal", ALL),
 ];
 const ALL: &[&str] = &["all"];
 

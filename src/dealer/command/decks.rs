@@ -20,6 +20,7 @@ pub(crate) struct DeckRequest {
     pub context: RequestContext,
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Reveals the whole deck of a finished hand, after recording the auditor and their reason.
     ///

@@ -13,6 +13,7 @@ use crate::dealer::view::{HandResponse, delay, guests, show};
 use crate::engine::{Outcome, Rejection, Viewer};
 use crate::ledger::TableId;
 
+#[doc(hidden)]
 impl Dealer {
     /// Executes a request to a hand: a deal, an action and its consequences, a settlement or a void. Nothing changes if
     /// the hand is already in the requested state, or if the request is a retry. The response always shows the current

@@ -33,7 +33,7 @@ mod wallets;
 pub(super) use auto_commands::auto_command_request;
 pub(crate) use cases::SEVERAL_CASES;
 pub(super) use clock_copy::is_heartbeat_overdue;
-pub use context::{PLAYER, REQUEST_ID_MAX_BYTES, RequestContext, RequestId};
+pub use context::{PLAYER, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;
 pub use request::{SettingsUpdate, TableRequest};

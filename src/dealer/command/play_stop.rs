@@ -12,9 +12,9 @@ use crate::dealer::error::DealerError;
 use crate::engine::{ClockHold, TournamentKey};
 use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
 
+#[doc(hidden)]
 impl Dealer {
     /// Stops or resumes play. Returns the request's staff record, and whether play is now stopped.
-    #[doc(hidden)]
     pub async fn stop_or_resume_play(&self, request: &StaffRequest) -> Result<(StaffRecord, bool), DealerError> {
         let state = &*self.state;
         if request.kind == StaffKind::Reopen && self.poll_play_status().await? {

@@ -22,9 +22,9 @@ struct Seizure<'a> {
     context: &'a RequestContext,
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Takes chips from a wallet in one of its owner's open cases. Returns the staff record and the withdrawal.
-    #[doc(hidden)]
     pub async fn seize(
         &self,
         wallet_key: &PlayerId,

@@ -39,10 +39,10 @@ impl RequestContext {
     }
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Opens, changes or ends one of a player's cases. While any case is open, the player is not dealt in at cash
     /// tables. Returns the request's staff record, and the newest record of each case that is then open.
-    #[doc(hidden)]
     pub async fn change_suspension(
         &self,
         player: &PlayerId,

@@ -21,6 +21,7 @@ use crate::record::{RequestHash, Stream, TableRecord, Tip, request_hash};
 use crate::store::{Commit, StoreError};
 use crate::telemetry;
 
+#[doc(hidden)]
 impl Dealer {
     /// Creates a table with an ID that the caller has chosen, and with exactly these settings.
     ///

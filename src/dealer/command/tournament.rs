@@ -25,10 +25,10 @@ const PAGE_SIZE: u32 = 25;
 /// connection away from play.
 const MAX_CONCURRENT_COPIES: usize = 3;
 
+#[doc(hidden)]
 impl Dealer {
     /// Pauses or resumes the tournament that `table` belongs to. On success, all of the tournament's open tables have
     /// the updated clock.
-    #[doc(hidden)]
     pub async fn pause_or_resume(
         &self,
         table: TableId,

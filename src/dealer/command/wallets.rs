@@ -19,6 +19,7 @@ use crate::record::{RequestHash, Tip, payment_hash};
 use crate::store::{Commit, Epoch, NewTransfer, StoreError, StoredWallet};
 use crate::telemetry;
 
+#[doc(hidden)]
 impl Dealer {
     /// Deposits chips into the wallet whose key is `player`.
     ///
@@ -50,7 +51,6 @@ impl Dealer {
     ///
     /// With `expected_seq`, every attempt of a payment is decided on the same state of the wallet. So a delayed attempt
     /// can never book a payment that another attempt rejected because of that state.
-    #[doc(hidden)]
     pub async fn pay(
         &self,
         transfer: &Transfer,

@@ -29,6 +29,7 @@ pub(super) const RECHECK_DELAY: i64 = 10_000_000;
 const PLAY_POLL_INTERVAL: Duration = Duration::from_secs(1);
 const HEARTBEAT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
+#[doc(hidden)]
 impl Dealer {
     /// Runs the tables' scheduled tasks as they become due, for as long as the dealer is serving.
     pub async fn run_clock(self: Arc<Dealer>) {

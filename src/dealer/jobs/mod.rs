@@ -22,7 +22,7 @@ use crate::tlog::Status;
 
 pub(super) use presence::PlayerStreams;
 pub use presence::Presence;
-pub use takeover::{IdleHands, SettlementRound};
+pub use takeover::IdleHands;
 
 impl Dealer {
     /// Runs all background jobs of `razz-dealer serve`, until this future is dropped. They time out players, deal and

@@ -155,6 +155,7 @@ impl SettlementRound {
     }
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Settles all hands that are played out and overdue. Each hand is settled only once, even if several dealers run
     /// this concurrently. A failed settlement is retried with a backoff of up to an hour.

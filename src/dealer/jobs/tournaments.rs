@@ -25,9 +25,9 @@ const MIN_HEARTBEAT_GAP: i64 = 500_000;
 /// How often the repair loop checks whether a tournament still needs heartbeats, in rounds of that loop.
 const REVIEW_ROUNDS: usize = 15;
 
+#[doc(hidden)]
 impl Dealer {
     /// Runs one round of the heartbeat and repair loops. Intended for simulations that schedule the jobs themselves.
-    #[doc(hidden)]
     pub async fn maintain_clocks(&self) -> Result<(), DealerError> {
         self.poll_play_status().await?;
         finish_stop(self, &mut PlayStatus::default()).await?;

@@ -15,6 +15,7 @@ pub struct DeckKey {
     pub is_retired: bool,
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Returns this dealer's keys, starting with the current one. The list ends with any missing keys: those that open
     /// hands need or earlier decks used, but that this dealer has not loaded.

@@ -116,6 +116,7 @@ impl Export {
     }
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Starts an export, or resumes one from the cursor `from`. The export covers all hands that have ended by the time
     /// its first page is read.

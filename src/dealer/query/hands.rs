@@ -39,6 +39,7 @@ pub enum PendingStep {
     Cuts(SeatSet),
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Returns the ID of a hand's table, and the hand's number at that table.
     ///

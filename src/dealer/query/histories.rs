@@ -74,6 +74,7 @@ pub struct HandPage {
 /// The number of hands read per batch when listing. Other calls get to run between batches.
 const BATCH: usize = 20;
 
+#[doc(hidden)]
 impl Dealer {
     /// Returns a page of the hands that match `query`, including hands still in play.
     ///

@@ -27,6 +27,7 @@ pub struct CardProofs {
     pub public: HandCards,
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Returns proofs for all cards of a hand that this viewer may see.
     ///

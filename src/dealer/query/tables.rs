@@ -19,6 +19,7 @@ const BATCH: u32 = 25;
 /// if its stakes do not match the filter.
 const MAX_SKIPPED: u32 = 2_000;
 
+#[doc(hidden)]
 impl Dealer {
     /// Returns the current state of a table, with its latest hand as this viewer may see it.
     ///

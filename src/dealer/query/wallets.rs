@@ -11,6 +11,7 @@ use crate::store::{
     WalletFilter, WalletLists,
 };
 
+#[doc(hidden)]
 impl Dealer {
     /// Returns the balance of the wallet with this key. A wallet that has never been used is empty.
     ///

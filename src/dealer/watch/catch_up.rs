@@ -22,6 +22,7 @@ const FAST_POLL: Duration = Duration::from_millis(500);
 /// announcements.
 const SLOW_POLL: Duration = Duration::from_secs(5);
 
+#[doc(hidden)]
 impl Dealer {
     /// Publishes other dealers' changes to this dealer's watchers. Must run for as long as the dealer is serving.
     pub async fn feed_watchers(self: Arc<Dealer>) {

@@ -75,6 +75,7 @@ impl Released {
     }
 }
 
+#[doc(hidden)]
 impl Dealer {
     /// Starts watching a table from its current state, or from the cursor of an earlier update. For a delayed
     /// spectator, the stream starts just before the first record that is still hidden.

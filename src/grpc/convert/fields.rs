@@ -1,6 +1,6 @@
 //! Validates several fields of a request together, so that one error reports all invalid fields.
 
-pub use crate::dealer::InvalidFields as BadRequest;
+pub(crate) use crate::dealer::InvalidFields as BadRequest;
 
 /// Returns the error for one invalid field, given its path in the request and a description of the expected value.
 pub(super) fn invalid_field(field: &str, expected: impl Into<String>) -> BadRequest {

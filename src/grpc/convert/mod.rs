@@ -35,13 +35,13 @@ pub(crate) use audit::{audit_findings, audit_summary, audit_warning_codes, audit
 pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
 pub(crate) use event::actor_to_proto;
 pub(super) use event::event_to_proto;
+pub use export::ended_hand;
 pub(super) use export::{
     ExportCursor, PartialHand, SkippedHands, decode_export_token, encode_export_token, parse_export_format,
 };
-pub use export::{ended_hand, export_header};
 pub(crate) use feed::build_feed_response;
 pub(super) use feed::{checkpoint_response, parse_feed_start, parse_old_size};
-pub use fields::BadRequest;
+pub(crate) use fields::BadRequest;
 pub(super) use fields::ValidateAll;
 pub(super) use hand::{hand_to_proto, turn_to_proto};
 pub use history::hand_history;

@@ -38,10 +38,15 @@ use std::sync::Arc;
 use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 
+pub(crate) use internal::*;
 pub(crate) use migrate::old_dealers::wait_for_old_dealers;
-pub use migrate::{Migrated, migrate};
 pub(crate) use migrate::{UpgradeOutcome, check_database_is_suitable, upgrade_database_schema};
 pub use settings::PostgresSettings;
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::migrate::{Migrated, migrate};
+}
 
 use crate::engine::PlayerId;
 use crate::ledger::{HandId, TableId};

@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use razz_dealer::engine::{Preset, Viewer};
-use razz_dealer::history::phh;
-use razz_dealer::ledger::results;
+use razz_dealer::internal::engine::{Preset, Viewer};
+use razz_dealer::internal::history::phh;
+use razz_dealer::internal::ledger::results;
 use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hand, random_hands};
 use support::phh::{SHOWDOWN, recorded_hand, replace_once};
 

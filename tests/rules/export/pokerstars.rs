@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{PlayerId, Preset, SeatSet, Viewer};
-use razz_dealer::history::pokerstars;
-use razz_dealer::ledger::{HandId, results};
+use razz_dealer::internal::engine::{PlayerId, Preset, SeatSet, Viewer};
+use razz_dealer::internal::history::pokerstars;
+use razz_dealer::internal::ledger::{HandId, results};
 use support::engine_hands::{play_recorded, random_hands};
 use support::phh::{SHOWDOWN, recorded_hand, replace_once};
 

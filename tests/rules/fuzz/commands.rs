@@ -1,6 +1,6 @@
 //! A fuzz target that plays hands. The input chooses the table's settings, the players and their actions.
 
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::lab::players::Dice;
 
 use super::super::laws::Game;
 

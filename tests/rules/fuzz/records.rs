@@ -1,10 +1,10 @@
 //! A fuzz target for records from a damaged or forged database.
 
-use razz_dealer::engine::{Hand, PlayerId};
-use razz_dealer::history;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{ChainedRecord, HandRecord, Stream, TableRecord, Tip, WalletRecord};
-use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
+use razz_dealer::internal::engine::{Hand, PlayerId};
+use razz_dealer::internal::history;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::{ChainedRecord, HandRecord, Stream, TableRecord, Tip, WalletRecord};
+use razz_dealer::internal::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
 use support::fuzz::split_records;
 
 use super::super::laws::chips_in_play;

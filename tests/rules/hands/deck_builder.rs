@@ -2,7 +2,7 @@
 //! in. Cards that have been dealt keep their positions. Every command is decided twice: first to learn which positions
 //! it deals, then with the script's cards in those positions.
 
-use razz_dealer::engine::{Card, CardSet, Deck, Event, PerSeat, Seat};
+use razz_dealer::internal::engine::{Card, CardSet, Deck, Event, PerSeat, Seat};
 
 /// The cards that the script specifies, and the positions of the cards dealt so far.
 #[derive(Clone)]

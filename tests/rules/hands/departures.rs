@@ -1,7 +1,7 @@
 //! Tests that a table remembers at most 100 of the players who left within its return window. A script for this would
 //! be too long.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Chips, Micros, PlayerId, Preset, Rejection, Settings, Stakes, Table, TableCommand, TableSettings,
 };
 

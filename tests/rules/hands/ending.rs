@@ -1,6 +1,6 @@
 //! Captures the result of a scripted hand, so that runs under different rules can be compared.
 
-use razz_dealer::engine::{Card, Chips, Hand, Seat, ShowdownStatus, Viewer};
+use razz_dealer::internal::engine::{Card, Chips, Hand, Seat, ShowdownStatus, Viewer};
 
 use super::runner::Runner;
 

@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Card, CardVisibility, Chips, Due, Event, LeaveCause, Offer, PlayerId, Seat, Status, Street, TableEvent,
     Viewer, low_in_words,
 };

@@ -1,6 +1,6 @@
 //! The invariants that every script checks after each request and each event.
 
-use razz_dealer::engine::{Action, Chips, Event, Outcome, Seat, TableChips, TableCommand, Viewer};
+use razz_dealer::internal::engine::{Action, Chips, Event, Outcome, Seat, TableChips, TableCommand, Viewer};
 
 use super::request::Request;
 use super::runner::Runner;

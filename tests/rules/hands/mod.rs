@@ -57,7 +57,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use razz_dealer::engine::Preset;
+use razz_dealer::internal::engine::Preset;
 
 mod deck_builder;
 mod departures;

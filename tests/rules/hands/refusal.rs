@@ -1,6 +1,6 @@
 //! Lists the rejections that the scripts must cover, and formats a rejection as scripts write it.
 
-use razz_dealer::engine::{Legal, Rejection};
+use razz_dealer::internal::engine::{Legal, Rejection};
 
 use super::runner::START;
 

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Action, CardKey, Chips, Command, Cut, PlayerId, Pledge, Positions, Seat, TableCommand};
+use razz_dealer::internal::engine::{
+    Action, CardKey, Chips, Command, Cut, PlayerId, Pledge, Positions, Seat, TableCommand,
+};
 
 use super::runner::Runner;
 use super::settings::parse_settings;

@@ -1,6 +1,6 @@
 //! Reads and sets house rules by field name, for the statements `rule`, `rake` and `flip`.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Chips, FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands, OddChip, Rake, SuitOrder,
 };
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Display};
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Command, DecideError, DeckOrigin, Event, Hand, Micros, PlayerId, Preset, RecordedDeck, Seat,
     Settings, Stakes, Table, TableCommand, TableEvent, View, Viewer,
 };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Currency, HouseRules, Level, Micros, Preset, Stakes, TableSettings, Tournament};
+use razz_dealer::internal::engine::{Currency, HouseRules, Level, Micros, Preset, Stakes, TableSettings, Tournament};
 
 use super::request::ParseError;
 use super::rules;

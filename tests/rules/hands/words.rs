@@ -1,6 +1,6 @@
 //! Reads a statement word by word.
 
-use razz_dealer::engine::{Card, Chips, Seat};
+use razz_dealer::internal::engine::{Card, Chips, Seat};
 
 /// The unread words of a statement.
 pub struct Words<'a> {

@@ -1,7 +1,7 @@
 //! The betting rules of the reference implementation (R10 to R22). Derives whose turn it is, and what that player may
 //! do, from the list of all actions in the round.
 
-use razz_dealer::engine::{Action, Chips, HeadsUpCap, Offer, Seat, Suit, SuitOrder};
+use razz_dealer::internal::engine::{Action, Chips, HeadsUpCap, Offer, Seat, Suit, SuitOrder};
 
 use super::reference::{PlayerState, Reference, RoundAction, units};
 

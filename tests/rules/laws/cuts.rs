@@ -3,7 +3,7 @@
 
 use std::collections::VecDeque;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Chips, Command, Cut, Event, Hand, Opening, Pledge, Positions, Rejection, Seat, Table, TableCommand, decide,
 };
 use support::random_tables::player;

@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Command, Deck, DeckOrigin, Due, Event, Hand, HeadsUpCap, Micros, Offer, Outcome, PerSeat, Pledge,
     RecordedDeck, Rejection, Seat, Table, TableEvent, decide,
 };
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::lab::players::Dice;
 use support::random_tables::{self, PlayStyle};
 
 use super::reference::{NextStep, Reference, units};
@@ -342,9 +342,10 @@ impl Game {
 
         if matches!(hand.due(), Due::Choice(_) | Due::Award(_) | Due::Settlement) {
             let expected_pots = play.reference.pots();
-            let same = |(pot, expected): (&razz_dealer::engine::pots::Pot, &super::super::pots::ReferencePot)| {
-                units(pot.amount) == expected.chips && pot.seats.iter().eq(expected.seats.iter().copied())
-            };
+            let same =
+                |(pot, expected): (&razz_dealer::internal::engine::pots::Pot, &super::super::pots::ReferencePot)| {
+                    units(pot.amount) == expected.chips && pot.seats.iter().eq(expected.seats.iter().copied())
+                };
             assert!(
                 pots.len() == expected_pots.len() && pots.iter().zip(&expected_pots).all(same),
                 "{pots:?} or {expected_pots:?}"

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{Chips, Deck, Hand, Micros, Outcome, PerSeat, PlayerId, Seat, Street, Viewer};
-use razz_dealer::history::{CardDealt, GameEvent, GameEventKind, KnownCards, hand_game_events};
+use razz_dealer::internal::engine::{Chips, Deck, Hand, Micros, Outcome, PerSeat, PlayerId, Seat, Street, Viewer};
+use razz_dealer::internal::history::{CardDealt, GameEvent, GameEventKind, KnownCards, hand_game_events};
 
 use super::game::HandRun;
 

@@ -1,7 +1,9 @@
 //! Checks that an action is accepted if and only if it is legal (promise 1 in `docs/guarantees.md`).
 
-use razz_dealer::engine::{Action, Chips, Command, DecideError, Deck, Hand, Offer, Outcome, Rejection, Seat, decide};
-use razz_dealer::lab::players::{self, Dice};
+use razz_dealer::internal::engine::{
+    Action, Chips, Command, DecideError, Deck, Hand, Offer, Outcome, Rejection, Seat, decide,
+};
+use razz_dealer::internal::lab::players::{self, Dice};
 
 use super::game::HandRun;
 use super::reference::NextStep;

@@ -3,15 +3,15 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Card, CardSet, Command, Deck, DeckOrigin, Event, Hand, Opening, Preset, RULES_REVISION, RecordedDeck, Seat,
     Settings, Stakes, View, Viewer, decide,
 };
-use razz_dealer::lab::players::{self, Bots, Dice};
+use razz_dealer::internal::lab::players::{self, Bots, Dice};
 use support::random_tables::{chips, player};
 
 fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
-    let dealt_in = |seat: Seat| razz_dealer::engine::DealtIn {
+    let dealt_in = |seat: Seat| razz_dealer::internal::engine::DealtIn {
         seat,
         player: player(seat),
         stack: chips(stack),
@@ -27,7 +27,7 @@ fn opening(count: u64, stack: u64, rules: Preset) -> Arc<Opening> {
         dealt_in: Seat::all().filter(|seat| u64::from(seat.number()) <= count).map(dealt_in).collect(),
         time_used: Vec::new(),
         bond: RecordedDeck { origin: DeckOrigin::Scripted, root: [0; 32] },
-        currency: razz_dealer::engine::Currency::default(),
+        currency: razz_dealer::internal::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,
     })

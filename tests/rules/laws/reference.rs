@@ -3,7 +3,9 @@
 
 use std::collections::VecDeque;
 
-use razz_dealer::engine::{Action, Award, Card, Chips, Deck, Event, HouseRules, Offer, Opening, Seat, Stakes};
+use razz_dealer::internal::engine::{
+    Action, Award, Card, Chips, Deck, Event, HouseRules, Offer, Opening, Seat, Stakes,
+};
 
 use super::super::low::{OracleValue, best_value, oracle_value};
 use super::super::pots;

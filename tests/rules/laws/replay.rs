@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, Currency, Event, Hand, Opening, PlayerName, Pledge, Table, TableEvent};
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::engine::{Chips, Currency, Event, Hand, Opening, PlayerName, Pledge, Table, TableEvent};
+use razz_dealer::internal::lab::players::Dice;
 use support::random_tables::NOW;
 
 use super::game::{HandRun, event_for_offer};

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, Command, DealtIn, Event, Hand, HouseRules, Opening, Settings, Stakes, decide};
+use razz_dealer::internal::engine::{
+    Chips, Command, DealtIn, Event, Hand, HouseRules, Opening, Settings, Stakes, decide,
+};
 
 use super::game::HandRun;
 

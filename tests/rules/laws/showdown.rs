@@ -1,6 +1,6 @@
 //! The showdown (R29 to R31, R41) and awards (R34 to R37) of the reference implementation.
 
-use razz_dealer::engine::{Action, Award, Chips, Deck, Event, FirstToShow, LosingHands, Offer, Seat};
+use razz_dealer::internal::engine::{Action, Award, Chips, Deck, Event, FirstToShow, LosingHands, Offer, Seat};
 
 use super::super::pots::{self, Contribution, PotWinner, ReferencePot};
 use super::reference::{NextStep, Reference, units};

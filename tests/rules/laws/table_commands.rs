@@ -1,7 +1,7 @@
 //! Sends random table commands during a hand. They must not change the hand (R4) or other players' chips.
 
-use razz_dealer::engine::{Rejection, Seat, TableCommand, TableEvent, TableSettings, View, Viewer};
-use razz_dealer::ledger::HOUSE;
+use razz_dealer::internal::engine::{Rejection, Seat, TableCommand, TableEvent, TableSettings, View, Viewer};
+use razz_dealer::internal::ledger::HOUSE;
 use support::random_tables::{self, NOW, chips, player};
 
 use super::game::{Game, HandRun};

@@ -1,6 +1,6 @@
 //! Counts the situations that occur in the random hands, because the checks prove nothing about those that never occur.
 
-use razz_dealer::engine::Event;
+use razz_dealer::internal::engine::Event;
 
 use super::game::HandRun;
 

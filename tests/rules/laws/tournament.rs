@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Currency, Deck, Hand, LeaveCause, Level, Micros, Opening, RecordedDeck, Rejection, Seat, Stakes, Table,
     TableCommand, TableEvent, Tournament,
 };
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::{Seq, TableId, transfer_of};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::{Seq, TableId, transfer_of};
 use support::random_tables::{self, NOW, chips, player};
 
 use super::game::{Game, HandRun};

@@ -1,10 +1,10 @@
 //! Checks that no viewer sees a card too early (promise 3 in `docs/guarantees.md`), and that hidden cards affect
 //! nothing until they are revealed.
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Card, Deck, Event, Hand, Low, MuckedHands, Outcome, PlayerId, Seat, SeatView, View, Viewer, decide, low_in_words,
 };
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::lab::players::Dice;
 use support::random_tables::player;
 
 use super::game::HandRun;

@@ -6,9 +6,9 @@ use std::process::Command;
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::SeedableRng;
-use razz_dealer::evidence::ProofFile;
-use razz_dealer::fairness::{HandRef, Seed};
-use razz_dealer::world::World;
+use razz_dealer::internal::evidence::ProofFile;
+use razz_dealer::internal::fairness::{HandRef, Seed};
+use razz_dealer::internal::world::World;
 use serde_json::Value;
 use support::command::OutputWithTimeout;
 

@@ -2,8 +2,10 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::evidence::tree::MAX_PROOF_HASHES;
-use razz_dealer::evidence::{Checkpoint, Head, Inclusion, Leaf, LeafError, SignatureError, Signer, TreeHash, Verifier};
+use razz_dealer::internal::evidence::tree::MAX_PROOF_HASHES;
+use razz_dealer::internal::evidence::{
+    Checkpoint, Head, Inclusion, Leaf, LeafError, SignatureError, Signer, TreeHash, Verifier,
+};
 
 use super::{ACCEPTED, assert_outcome};
 

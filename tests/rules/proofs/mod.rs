@@ -14,9 +14,9 @@ use std::fmt::Display;
 use std::fs;
 use std::path::PathBuf;
 
-use razz_dealer::engine::{Card, Deck};
-use razz_dealer::evidence::ProofFile;
-use razz_dealer::fairness::{Commitment, HandRef, ProofError, Root, SaltsKey, Seed, order};
+use razz_dealer::internal::engine::{Card, Deck};
+use razz_dealer::internal::evidence::ProofFile;
+use razz_dealer::internal::fairness::{Commitment, HandRef, ProofError, Root, SaltsKey, Seed, order};
 use serde_json::{Value, json};
 use uuid::Uuid;
 

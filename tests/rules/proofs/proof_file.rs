@@ -1,7 +1,7 @@
 //! Builds proof files in the format that `docs/audit/proof-formats.md` specifies.
 
-use razz_dealer::engine::Deck;
-use razz_dealer::fairness::{CardProof, Commitment, HandRef, Multiproof, Revealed, SaltsKey, Seed, order};
+use razz_dealer::internal::engine::Deck;
+use razz_dealer::internal::fairness::{CardProof, Commitment, HandRef, Multiproof, Revealed, SaltsKey, Seed, order};
 use serde_json::{Value, json};
 use uuid::Uuid;
 

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use hkdf::Hkdf;
-use razz_dealer::engine::Card;
-use razz_dealer::fairness::{Commitment, HandRef, SALT_BYTES, SaltsKey, Seed, order};
+use razz_dealer::internal::engine::Card;
+use razz_dealer::internal::fairness::{Commitment, HandRef, SALT_BYTES, SaltsKey, Seed, order};
 use sha2::{Digest, Sha256};
 
 const HAND_REF: HandRef = HandRef([5; 16]);

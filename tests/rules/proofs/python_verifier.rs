@@ -10,8 +10,8 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
-use razz_dealer::fairness::{HandRef, SaltsKey, Seed, order};
-use razz_dealer::world::World;
+use razz_dealer::internal::fairness::{HandRef, SaltsKey, Seed, order};
+use razz_dealer::internal::world::World;
 use serde_json::{Value, json};
 use support::command::OutputWithTimeout;
 

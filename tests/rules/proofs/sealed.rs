@@ -2,8 +2,8 @@
 
 use chacha20poly1305::XChaCha20Poly1305;
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
-use razz_dealer::engine::{CardKey, Seat};
-use razz_dealer::fairness::{
+use razz_dealer::internal::engine::{CardKey, Seat};
+use razz_dealer::internal::fairness::{
     CardSecret, HandoverError, KEY_BYTES, NONCE_BYTES, Revealed, SALT_BYTES, SEED_BYTES, SealError, SealingKey,
     check_card_key, hand_over, open, take_over,
 };

@@ -2,7 +2,7 @@
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::Rng;
-use razz_dealer::engine::Card;
+use razz_dealer::internal::engine::Card;
 use serde_json::Value;
 
 /// Returns a random number below `choices`. The distribution is close enough to uniform for these tests.

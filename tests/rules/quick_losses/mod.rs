@@ -5,11 +5,11 @@ mod tiny_stakes;
 
 use Step::{Add, Leave, Lose, Sit, Stakes, Table};
 use prost::{Message, encoding};
-use razz_dealer::engine::Micros;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::quick_losses::{QuickLoss, QuickLossFinder};
-use razz_dealer::store::reports::SeatChange;
+use razz_dealer::internal::engine::Micros;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::reports::quick_losses::{QuickLoss, QuickLossFinder};
+use razz_dealer::internal::store::reports::SeatChange;
 use rooms::{STAYS, count_flagged, newcomer};
 use support::room::NewcomerStrategy;
 

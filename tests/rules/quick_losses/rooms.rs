@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use razz_dealer::engine::{Event, Hand, Micros, PlayerId};
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::quick_losses::{QuickLoss, QuickLossFinder};
-use razz_dealer::store::reports::SeatChange;
+use razz_dealer::internal::engine::{Event, Hand, Micros, PlayerId};
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::reports::quick_losses::{QuickLoss, QuickLossFinder};
+use razz_dealer::internal::store::reports::SeatChange;
 use support::room::{Newcomer, NewcomerStrategy, player_id};
 
 /// Returns a newcomer who buys in once at one table.

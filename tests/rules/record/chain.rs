@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use razz_dealer::ledger::HandId;
-use razz_dealer::record::{
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::record::{
     ChainedRecord, FORMAT, HandRecord, Hash, Seq, Stream, TableRecord, Tip, WalletRecord, chain,
 };
-use razz_dealer::replay::{InvalidRecord, PlayedHand, PlayedTable, PlayedWallet};
+use razz_dealer::internal::replay::{InvalidRecord, PlayedHand, PlayedTable, PlayedWallet};
 
 use super::random_play::{TABLE, TableHistory, player, seal_stream};
 use super::{golden, random_play};
@@ -37,8 +37,11 @@ fn chain_hash_depends_on_every_input() {
     let bytes = golden::action().encode();
     // The three IDs have the same bytes, so only the kind of stream differs.
     let hand = Stream::Hand(HandId([b'x'; 16]));
-    let streams =
-        [&hand, &Stream::Table(razz_dealer::ledger::TableId([b'x'; 16])), &Stream::Wallet(player(&"x".repeat(16)))];
+    let streams = [
+        &hand,
+        &Stream::Table(razz_dealer::internal::ledger::TableId([b'x'; 16])),
+        &Stream::Wallet(player(&"x".repeat(16))),
+    ];
 
     // Vary one input at a time: the kind of stream, the record, the previous hash, the ID and the sequence number.
     let mut hashes: Vec<Hash> = streams.iter().map(|stream| chain(previous, stream, seq, &bytes)).collect();
@@ -121,7 +124,7 @@ fn replay_detects_changed_removed_moved_and_added_records() {
         ),
         (
             Stream::Table(TABLE),
-            Stream::Table(razz_dealer::ledger::TableId([1; 16])),
+            Stream::Table(razz_dealer::internal::ledger::TableId([1; 16])),
             history.records.iter().map(TableRecord::encode).collect(),
         ),
         (

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Cut, Event, Pledge, Positions, TableEvent};
-use razz_dealer::record::{HandRecord, Proof, TableRecord};
+use razz_dealer::internal::engine::{Cut, Event, Pledge, Positions, TableEvent};
+use razz_dealer::internal::record::{HandRecord, Proof, TableRecord};
 
 use super::random_play::seat;
 use super::{Record, golden};

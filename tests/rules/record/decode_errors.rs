@@ -1,10 +1,10 @@
 //! Checks the errors for bytes that are not a valid record.
 
 use prost::Message;
+use razz_dealer::internal::record::{FORMAT, HandRecord, RecordError, TableRecord, WalletRecord};
 use razz_dealer::pb::record as pb;
 use razz_dealer::pb::record::hand_event::Kind;
 use razz_dealer::pb::record::{table_event, transfer};
-use razz_dealer::record::{FORMAT, HandRecord, RecordError, TableRecord, WalletRecord};
 
 use super::golden;
 

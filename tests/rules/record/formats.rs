@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Currency, Event, LeaveCause, Level, Micros, Occupant, Opening, PlayerName, Stakes, Stops, TableEvent, Tournament,
 };
-use razz_dealer::ledger::{Transfer, TransferKind};
+use razz_dealer::internal::ledger::{Transfer, TransferKind};
+use razz_dealer::internal::record::TableRecord;
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::TableRecord;
 
 use super::random_play::{chips, player, seat};
 use super::{Record, golden};

@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     CardKey, DealtIn, DeckOrigin, Departure, Event, FirstToShow, HeadsUpCap, HouseRules, LosingHands, MuckedHands,
     Occupant, OddChip, Opening, PerSeat, Preset, Rake, RecordedDeck, Settings, Stakes, SuitOrder, TableEvent,
     TableSettings, TableState,
 };
-use razz_dealer::ledger::{HandId, Transfer, TransferKind};
-use razz_dealer::record::{
+use razz_dealer::internal::ledger::{HandId, Transfer, TransferKind};
+use razz_dealer::internal::record::{
     HandRecord, HandStart, Hash, Micros, OpenDeck, Origin, Proof, Seq, Stream, TableRecord, Tip, WalletRecord,
 };
 
@@ -133,7 +133,7 @@ pub fn opening() -> HandRecord {
         dealt_in: vec![dealt_in(1, "alice", 500, Some([9; 32])), dealt_in(3, "bob", 20, None)],
         time_used: Vec::new(),
         bond: RecordedDeck { origin: DeckOrigin::OsEntropy, root: [0x5a; 32] },
-        currency: razz_dealer::engine::Currency::default(),
+        currency: razz_dealer::internal::engine::Currency::default(),
         level: None,
         cut_time_ms: 0,
     };
@@ -182,7 +182,7 @@ pub fn departure() -> TableRecord {
             seat: seat(3),
             player: player("bob"),
             chips: chips(500),
-            cause: razz_dealer::engine::LeaveCause::Asked,
+            cause: razz_dealer::internal::engine::LeaveCause::Asked,
         },
         state: TableState {
             settings,
@@ -201,6 +201,6 @@ pub fn buy_in() -> WalletRecord {
     WalletRecord {
         origin: Origin { at: Micros(-5), actor: "dealer".into(), trace, ..origin() },
         transfer: Transfer::for_wallet(&player("lucja-7"), chips(500), kind),
-        balance: razz_dealer::engine::Chips::MAX,
+        balance: razz_dealer::internal::engine::Chips::MAX,
     }
 }

@@ -12,10 +12,10 @@ mod releases;
 use std::collections::BTreeSet;
 
 use prost::Message;
-use razz_dealer::engine::{Deck, DeckOrigin, Event, TableCommand};
-use razz_dealer::ledger::TransferKind;
+use razz_dealer::internal::engine::{Deck, DeckOrigin, Event, TableCommand};
+use razz_dealer::internal::ledger::TransferKind;
+use razz_dealer::internal::record::{HandRecord, OpenDeck, Proof, RecordError, TableRecord, WalletRecord};
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{HandRecord, OpenDeck, Proof, RecordError, TableRecord, WalletRecord};
 
 use random_play::{Dice, TableHistory, chips, player, random_table_settings, seat};
 

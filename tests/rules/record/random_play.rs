@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Card, CardKey, Chips, Clock, Command, Deck, DeckOrigin, Event, PlayerId, Preset, Rake, RecordedDeck, Seat,
     Settings, Stakes, Table, TableCommand, TableEvent, TableSettings,
 };
-use razz_dealer::ledger::{HandId, TableId, Transfer, TransferKind};
-use razz_dealer::record::{
+use razz_dealer::internal::ledger::{HandId, TableId, Transfer, TransferKind};
+use razz_dealer::internal::record::{
     ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Seq, Stream, TableRecord, Tip, WalletRecord,
 };
 

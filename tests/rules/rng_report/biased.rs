@@ -1,7 +1,7 @@
 //! Deliberately biased shuffles. Each must be rejected by the tests that are designed for its kind of bias.
 
-use razz_dealer::lab::players::Dice;
-use razz_dealer::lab::shuffles::{Cards, cards, numbered_seed};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::lab::shuffles::{Cards, cards, numbered_seed};
 
 use super::{SHUFFLES, fair_shuffle, finding_names, run_report, unshuffled};
 

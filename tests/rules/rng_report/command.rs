@@ -1,9 +1,9 @@
 //! Tests the output and the exit codes of the `rng-report` command.
 
-use razz_dealer::cli::exit_code;
-use razz_dealer::cli::rng_report::report_code;
-use razz_dealer::lab::shuffles::{NullDistribution, cards, numbered_seed, svg};
-use razz_dealer::world::World;
+use razz_dealer::internal::cli::exit_code;
+use razz_dealer::internal::cli::rng_report::report_code;
+use razz_dealer::internal::lab::shuffles::{NullDistribution, cards, numbered_seed, svg};
+use razz_dealer::internal::world::World;
 
 use super::{run_report, unshuffled};
 use crate::run_cli;

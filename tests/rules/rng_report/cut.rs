@@ -1,8 +1,8 @@
 //! Checks that one honest cutter is enough for a fair deal. The house uses a sorted deck, and repeats the same opening
 //! and the same cuts for the other six seats.
 
-use razz_dealer::engine::{Cut, Seat};
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::engine::{Cut, Seat};
+use razz_dealer::internal::lab::players::Dice;
 
 use super::{finding_names, run_report};
 use crate::cut::CutHand;

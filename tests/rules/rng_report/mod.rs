@@ -10,9 +10,11 @@ mod statistics;
 
 use std::convert::Infallible;
 
-use razz_dealer::lab::players::Dice;
-use razz_dealer::lab::shuffles::{Cards, KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report, cards, examine, numbered_seed};
-use razz_dealer::world::{NoEntropy, World};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::lab::shuffles::{
+    Cards, KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report, cards, examine, numbered_seed,
+};
+use razz_dealer::internal::world::{NoEntropy, World};
 
 /// The sample size for these tests, which is smaller than in a normal run.
 const SHUFFLES: u64 = 200_000;

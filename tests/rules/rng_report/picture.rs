@@ -1,7 +1,7 @@
 //! Checks that the SVG picture of `rng-report` is well-formed and reflects the counts.
 
-use razz_dealer::lab::players::Dice;
-use razz_dealer::lab::shuffles::svg;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::lab::shuffles::svg;
 
 use super::{run_report, unshuffled};
 

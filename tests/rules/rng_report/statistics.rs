@@ -1,7 +1,7 @@
 //! Checks each statistic in two ways: against values derived from formulas for known orders, and against its expected
 //! distribution over many fair shuffles.
 
-use razz_dealer::lab::shuffles::{Cards, NullDistribution, Report};
+use razz_dealer::internal::lab::shuffles::{Cards, NullDistribution, Report};
 
 use super::{fair_shuffle, run_report, statistic, unshuffled};
 

@@ -3,10 +3,10 @@
 mod rooms;
 
 use prost::Message;
-use razz_dealer::engine::{Event, Hand, View, Viewer};
-use razz_dealer::lab::strategy::Turn;
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::suspicion::{Kind, Verdict};
+use razz_dealer::internal::engine::{Event, Hand, View, Viewer};
+use razz_dealer::internal::lab::strategy::Turn;
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::reports::suspicion::{Kind, Verdict};
 use rooms::{CHEATERS, examine, facts, room, score};
 use support::room::{Plan, Relationship, player_id};
 

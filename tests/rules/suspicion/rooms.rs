@@ -1,8 +1,8 @@
 //! Runs the detector of suspicious pairs on simulated rooms. The `cheaters` benchmark also uses this module.
 
-use razz_dealer::ledger::HandId;
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::reports::suspicion::{Detector, Kind, Verdict};
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::reports::suspicion::{Detector, Kind, Verdict};
 use support::room::{Plan, Relationship};
 
 pub const CHEATERS: [(Relationship, Kind); 3] = [

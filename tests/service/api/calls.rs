@@ -3,7 +3,7 @@
 use std::pin::Pin;
 
 use prost::Message;
-use razz_dealer::client::{Client, reason};
+use razz_dealer::internal::client::{Client, reason};
 use razz_dealer::pb;
 use support::requests::fresh_id;
 use support::test_server::TestServer;
@@ -26,7 +26,7 @@ pub struct Call {
 macro_rules! change {
     ($service:ident.$rpc:ident($request:expr)) => {{
         let request = $request;
-        let send = move |mut client: razz_dealer::client::Client, id: String| {
+        let send = move |mut client: razz_dealer::internal::client::Client, id: String| {
             let mut request = request.clone();
             request.request_id = id;
             let result =
@@ -42,7 +42,7 @@ pub(crate) use change;
 macro_rules! read {
     ($service:ident.$rpc:ident($request:expr)) => {{
         let request = $request;
-        let send = move |mut client: razz_dealer::client::Client, _: String| {
+        let send = move |mut client: razz_dealer::internal::client::Client, _: String| {
             let request = request.clone();
             let result =
                 async move { client.$service.$rpc(request).await.map(|result| format!("{:?}", result.get_ref())) };

@@ -4,14 +4,14 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{DealerError, Decks, HandResponse, LimitKind, RequestContext, TableRequest};
-use razz_dealer::engine::{HouseRules, Rake, Rejection, Settings, TableCommand, Viewer};
-use razz_dealer::lab::embedded::Embedded;
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{DealerError, Decks, HandResponse, LimitKind, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{HouseRules, Rake, Rejection, Settings, TableCommand, Viewer};
+use razz_dealer::internal::lab::embedded::Embedded;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::{LobbyFilter, Store, StoreError};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::{LobbyFilter, Store, StoreError};
-use razz_dealer::world::World;
 use support::errors::{COMMITTED, assert_error};
 use support::faults::{Fault, FaultyStore};
 use support::on_both_stores;

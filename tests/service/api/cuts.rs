@@ -1,8 +1,8 @@
 //! Tests `cut_time`, `PledgeCut` and `Cut`: how a hand waits for cuts, and which requests are rejected.
 
 use prost_types::Duration;
-use razz_dealer::engine::{Action, Cut};
-use razz_dealer::fairness::pledge_of;
+use razz_dealer::internal::engine::{Action, Cut};
+use razz_dealer::internal::fairness::pledge_of;
 use razz_dealer::pb;
 use support::requests::{
     ONE_HOUR, TABLE, UNKNOWN_ID, act, close_after_hand, create, deal, fresh_id, player, settings, settle, update, void,

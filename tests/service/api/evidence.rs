@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::Dealer;
-use razz_dealer::grpc::Incoming;
+use razz_dealer::internal::dealer::Dealer;
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::tlog::Log;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::tlog::Log;
-use razz_dealer::world::World;
 use support::database::tamper;
 use support::requests::{TABLE, UNKNOWN_ID, evidence, void};
 use support::test_dealer::{TestDb, sealing_key};
@@ -44,7 +44,7 @@ fn evidence_cases(hand: &str, refusal: impl Fn() -> Refusal) -> Vec<(Call, Refus
 
 /// Builds a `WatchLog` call that returns the first message of the feed.
 fn watch_log_call(resume_token: &'static str) -> Call {
-    let send = move |mut client: razz_dealer::client::Client, _| {
+    let send = move |mut client: razz_dealer::internal::client::Client, _| {
         Box::pin(async move {
             let request = pb::WatchLogRequest { resume_token: resume_token.to_owned(), from_now: false };
             Ok(format!(

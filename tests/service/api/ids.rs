@@ -1,6 +1,6 @@
 //! Tests that invalid or unknown IDs and invalid list parameters are rejected.
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::requests::{
     TABLE, UNKNOWN_ID, act, add_chips, card_proofs, close_table, collect_rake, create, deal, deposit, evidence,

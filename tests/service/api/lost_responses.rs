@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
 use support::database::Database;
 use support::faults::{Fault, FaultyStore};
 use support::requests::fresh_id;

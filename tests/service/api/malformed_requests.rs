@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::client::{Client, error_info_value, reason};
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::lab::embedded::Embedded;
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::client::{Client, error_info_value, reason};
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::lab::embedded::Embedded;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
 use support::codec::RawCodec;
 use support::requests::{TABLE, create, deal, deposit, fresh_id, get_table, player, settings, take_seat};
 use support::test_server::TestServer;
@@ -265,7 +265,7 @@ async fn deal_without_entropy_returns_randomness_unavailable() {
     let addr = listener.local_addr().expect("an address");
     let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
     let until = async move { stopped.await.unwrap_or_default() };
-    let server = tokio::spawn(razz_dealer::grpc::serve(listener, Arc::new(dealer), until));
+    let server = tokio::spawn(razz_dealer::internal::grpc::serve(listener, Arc::new(dealer), until));
 
     let mut client = Client::connect(addr).await.expect("a client");
     client.tables.create_table(create(TABLE, settings(pb::RulesPreset::Club))).await.expect("a table");

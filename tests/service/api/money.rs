@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::requests::{TABLE, collect_rake, deal, deposit, leave_seat, sit_in, sit_out, withdraw};
 use support::test_server::TestServer;

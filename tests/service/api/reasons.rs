@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{Decks, Limits};
-use razz_dealer::engine::Action;
-use razz_dealer::lab::embedded::Embedded;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{Decks, Limits};
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::lab::embedded::Embedded;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::older_tables::close_with_players;
 use support::requests::{
     ONE_HOUR, TABLE, UNKNOWN_ID, act, add_chips, close_table, create, deal, deposit, get_hand, get_table, leave_seat,

@@ -2,7 +2,7 @@
 //! pairs a call with its expected error. `reasons` triggers every error reason once, and this module covers their other
 //! causes.
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::older_tables::close_with_players;
 use support::requests::{

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use razz_dealer::fairness::CardSecret;
+use razz_dealer::internal::fairness::CardSecret;
 use razz_dealer::pb;
 use support::faults::FaultyStore;
 use support::requests::{

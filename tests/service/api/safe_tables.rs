@@ -1,6 +1,6 @@
 //! Tests the requests that would leave a table in a harmful state, and that stored tables in such a state keep working.
 
-use razz_dealer::engine::Rake;
+use razz_dealer::internal::engine::Rake;
 use razz_dealer::pb;
 use support::errors::assert_error;
 use support::older_tables::{close_with_players, create_unchecked, turn_off_stops_in_outage};

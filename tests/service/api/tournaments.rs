@@ -3,7 +3,7 @@
 
 use prost::Message;
 use prost_types::{Duration, Timestamp};
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use support::older_tables::close_with_players;
 use support::requests::{

@@ -1,6 +1,6 @@
 //! Tests that a player can act only on their turn, and only on the state of the hand that they last saw.
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::requests::{act, fresh_id, player};
 use support::test_server::{TestServer, seat};

@@ -1,8 +1,8 @@
 //! Tests that a response shows a down card only to its owner until the rules reveal it, and that chips are accounted
 //! for before, during and after a hand (promises 3 and 2 in `docs/guarantees.md`).
 
-use razz_dealer::engine::Card;
-use razz_dealer::lab::players::deck;
+use razz_dealer::internal::engine::Card;
+use razz_dealer::internal::lab::players::deck;
 use razz_dealer::pb;
 use support::requests::{add_chips, player, void};
 use support::test_server::{TestServer, down_cards, seat};

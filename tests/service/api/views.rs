@@ -1,8 +1,8 @@
 //! Tests over gRPC that nobody sees a card too early (promise 3 in `docs/guarantees.md`). Responses are collected
 //! during a hand and checked after it ends, when the players' own views have shown all down cards.
 
-use razz_dealer::engine::Action;
-use razz_dealer::lab::players::deck;
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::lab::players::deck;
 use razz_dealer::pb;
 use support::requests::{TABLE, act, get_table, leave_seat, player, take_seat};
 use support::test_server::{TestServer, down_cards, seat};

@@ -1,6 +1,6 @@
 //! Tests wallets in several currencies, and the references of deposits and withdrawals.
 
-use razz_dealer::audit::reconcile;
+use razz_dealer::internal::audit::reconcile;
 use razz_dealer::pb;
 use support::database::run;
 use support::requests::{

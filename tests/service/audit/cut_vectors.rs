@@ -5,8 +5,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Command, Cut, DealtIn, Event, Hand, Opening, Pledge, Positions, Seat, Viewer, decide};
-use razz_dealer::fairness::{DeckSecret, Seed, positions_of};
+use razz_dealer::internal::engine::{
+    Command, Cut, DealtIn, Event, Hand, Opening, Pledge, Positions, Seat, Viewer, decide,
+};
+use razz_dealer::internal::fairness::{DeckSecret, Seed, positions_of};
 use serde_json::{Value, json};
 use support::command::{Process, RunOutput, command_for, program};
 use support::forger::{self, ForgedHand, HAND};

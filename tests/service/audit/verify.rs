@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
-use razz_dealer::audit::{IntactTable, VerifyTableError, verify_table};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::audit::{IntactTable, VerifyTableError, verify_table};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::database::tamper;
 use support::model::Model;
 

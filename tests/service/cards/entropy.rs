@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, TableRequest};
-use razz_dealer::engine::{DeckOrigin, Event, TableCommand, Viewer};
-use razz_dealer::record::HandRecord;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, TableRequest};
+use razz_dealer::internal::engine::{DeckOrigin, Event, TableCommand, Viewer};
+use razz_dealer::internal::record::HandRecord;
+use razz_dealer::internal::world::World;
 use support::test_dealer::{TABLE, TestDb, chips, context, player, sealing_key, seat, settings};
 
 #[tokio::test]

@@ -4,10 +4,10 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use razz_dealer::dealer::{DealerError, Decks, TableRequest};
-use razz_dealer::fairness::{SealingKeys, seal};
+use razz_dealer::internal::dealer::{DealerError, Decks, TableRequest};
+use razz_dealer::internal::fairness::{SealingKeys, seal};
+use razz_dealer::internal::store::{SealedDeck, Store, StoreError, StoredDeck};
 use razz_dealer::pb;
-use razz_dealer::store::{SealedDeck, Store, StoreError, StoredDeck};
 use support::command::{OutputWithTimeout, Process, RunOutput, ServeProcess, command, run};
 use support::fleet::Fleet;
 use support::on_both_stores;
@@ -45,7 +45,7 @@ fn check_keys(args: &[&str], code: i32, expected: &str) -> String {
     ended.out
 }
 
-fn expect_unreadable(result: Result<razz_dealer::dealer::HandResponse, DealerError>) -> String {
+fn expect_unreadable(result: Result<razz_dealer::internal::dealer::HandResponse, DealerError>) -> String {
     match result {
         Err(DealerError::DeckUnreadable { hand: 1, why }) => why,
         other => panic!("{other:?}"),
@@ -63,9 +63,14 @@ async fn hidden_cards_are_unreadable_without_deck_key(db: &TestDb) {
     let dealer = TestDealer::open(db, SealingKeys::new(sealing_key(2), [sealing_key(3)])).await;
     let why = expect_unreadable(dealer.dealer.hand(dealt.id, &viewer(1)).await);
     assert!(why.contains(&sealing_key(1).id().to_string()) && why.contains("to --key-file"), "{why}");
-    let (seat, action) = razz_dealer::lab::players::Bots::new(1).choose(&dealt.view).expect("somebody must open");
+    let (seat, action) =
+        razz_dealer::internal::lab::players::Bots::new(1).choose(&dealt.view).expect("somebody must open");
     expect_unreadable(dealer.play(act(&dealt, seat, action)).await);
-    dealer.dealer.hand(dealt.id, &razz_dealer::engine::Viewer::Public).await.expect("the public view needs no key");
+    dealer
+        .dealer
+        .hand(dealt.id, &razz_dealer::internal::engine::Viewer::Public)
+        .await
+        .expect("the public view needs no key");
     dealer.close().await;
 
     // With the key at any position in the list, the hand has the same cards as before.

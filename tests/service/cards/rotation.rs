@@ -6,8 +6,8 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use razz_dealer::fairness::SealingKeys;
-use razz_dealer::keyfile;
+use razz_dealer::internal::fairness::SealingKeys;
+use razz_dealer::internal::keyfile;
 use support::command::{Process, RunOutput, command};
 use support::kills::{RENAMES, SYNCS, kill_at_call, run_until_write};
 use support::test_dealer::{TestDb, TestDealer, sealing_key, settings};

@@ -7,11 +7,11 @@ use std::process::Command;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::engine::{Card, CardKey, Seat};
-use razz_dealer::fairness::{
+use razz_dealer::internal::engine::{Card, CardKey, Seat};
+use razz_dealer::internal::fairness::{
     CardProof, CardSecret, HandRef, HandoverError, Revealed, Root, check_card_key, hand_over, take_over,
 };
-use razz_dealer::lab::players::deck;
+use razz_dealer::internal::lab::players::deck;
 use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::command::{OutputWithTimeout, run};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor, Value};
-use razz_dealer::grpc::ROLES;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::grpc::ROLES;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb::{self, ActionType};
 use support::codec::RawCodec;
 use support::requests::{self, TABLE, fresh_id};

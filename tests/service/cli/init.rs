@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
 
-use razz_dealer::client::{Address, Client, reason};
+use razz_dealer::internal::client::{Address, Client, reason};
 use support::command::{Process, RunOutput, ServeProcess, command, run};
 use support::database::{self, Database};
 use support::relay::{Relay, host_and_port};

@@ -2,8 +2,8 @@
 
 use std::process::Stdio;
 
-use razz_dealer::client::{Address, Client};
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::{Address, Client};
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::command::{Process, ServeProcess, command, lines_with_timeout, run};
 use support::requests::deposit;

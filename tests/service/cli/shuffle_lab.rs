@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use razz_dealer::fairness::{Seed, order};
+use razz_dealer::internal::fairness::{Seed, order};
 use support::command::{Process, ServeProcess, command, run};
 use support::wait::TIMEOUT;
 

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use razz_dealer::evidence::Signer;
+use razz_dealer::internal::evidence::Signer;
 use support::command::{ServeProcess, run};
 use support::database::tamper;
 use tokio::io::AsyncWriteExt;

@@ -1,7 +1,7 @@
 //! Tests the console's connections: many concurrent visitors, the limits on number and age, and shutdown.
 
-use razz_dealer::client::{Address, Client};
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::{Address, Client};
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb::RulesPreset;
 use support::requests::{self, TABLE};
 

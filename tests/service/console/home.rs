@@ -1,6 +1,6 @@
 //! Tests a player's home page.
 
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb::RulesPreset;
 use support::older_tables::close_with_players;
 use support::requests::{TABLE, create, deposit, player, settings, take_seat};

@@ -10,7 +10,7 @@ use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::process::Command;
 
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use support::command::{Process, ServeProcess, command};
 use support::wait::{TIMEOUT, eventually};
 use tempfile::{NamedTempFile, TempDir};
@@ -77,7 +77,7 @@ impl Page {
     }
 
     async fn read_until(&mut self, wanted: &str) -> String {
-        let since = razz_dealer::world::Stopwatch::start();
+        let since = razz_dealer::internal::world::Stopwatch::start();
         loop {
             let text = String::from_utf8_lossy(&self.bytes).into_owned();
             if text.contains(wanted) {

@@ -3,7 +3,7 @@
 use std::fs;
 use std::net::SocketAddr;
 
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use support::command::Process;
 use support::wait::TIMEOUT;
 use tokio::net::TcpStream;

@@ -1,9 +1,9 @@
 //! Back-office reads never block play. They have separate permits, and are cancelled when their callers disconnect.
 
-use razz_dealer::client::Client;
-use razz_dealer::ledger::HandId;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::store::{Store, StoreError};
 use razz_dealer::pb;
-use razz_dealer::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::fleet::Fleet;
 use support::pooler::Pooler;
@@ -128,5 +128,5 @@ async fn reading_old_hand_in_locked_partition_returns_busy() {
     assert_eq!(errors, [const { Some(StoreError::Busy) }; 3]);
 
     let catch_up = store.parts().catch_up.expect("Postgres is shared");
-    assert_eq!(catch_up.read_progress(table, old, razz_dealer::ledger::Seq(1)).await, Err(StoreError::Busy));
+    assert_eq!(catch_up.read_progress(table, old, razz_dealer::internal::ledger::Seq(1)).await, Err(StoreError::Busy));
 }

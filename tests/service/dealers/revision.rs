@@ -1,7 +1,7 @@
 //! Tests of rules revision 2: what it changes for a removed player, and when it takes effect.
 
-use razz_dealer::dealer::{DealerError, RequestContext, TableRequest};
-use razz_dealer::engine::{Rejection, TableCommand};
+use razz_dealer::internal::dealer::{DealerError, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{Rejection, TableCommand};
 use support::database::run;
 use support::test_dealer::{TABLE, TestDb, TestDealer, context, player, sealing_key, seat, settings};
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, command, run};

@@ -3,9 +3,9 @@
 use std::fmt::Debug;
 use std::str::FromStr;
 
-use razz_dealer::evidence::{Checkpoint, Inclusion, Leaf, Signer, Verifier};
-use razz_dealer::fairness::Root;
-use razz_dealer::replay::PlayedHand;
+use razz_dealer::internal::evidence::{Checkpoint, Inclusion, Leaf, Signer, Verifier};
+use razz_dealer::internal::fairness::Root;
+use razz_dealer::internal::replay::PlayedHand;
 use support::forger::{self, HAND, verdict};
 use support::fuzz::split_records;
 

@@ -2,10 +2,10 @@
 
 use std::sync::{LazyLock, Mutex, PoisonError};
 
-use razz_dealer::engine::Preset;
-use razz_dealer::history::phh::play::FallbackRules;
-use razz_dealer::history::phh::{HandReader, ParsedEntry};
-use razz_dealer::lab::playback::{ReplayError, Service, replay_parsed_hand};
+use razz_dealer::internal::engine::Preset;
+use razz_dealer::internal::history::phh::play::FallbackRules;
+use razz_dealer::internal::history::phh::{HandReader, ParsedEntry};
+use razz_dealer::internal::lab::playback::{ReplayError, Service, replay_parsed_hand};
 use tokio::runtime::Runtime;
 
 /// A service that all inputs share. It plays one hand at a time.

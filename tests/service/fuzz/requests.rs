@@ -2,8 +2,8 @@
 
 use std::sync::{LazyLock, Mutex, PoisonError};
 
-use razz_dealer::client::reason;
-use razz_dealer::grpc::ROLES;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::grpc::ROLES;
 use razz_dealer::pb;
 use support::codec::RawCodec;
 use support::requests::LATEST_HAND;

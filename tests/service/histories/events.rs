@@ -1,7 +1,7 @@
 //! Checks the text and the display names in table events, both live and after a resume.
 
-use razz_dealer::engine::{LeaveCause, Micros};
-use razz_dealer::history::{GameEvent, GameEventKind, KnownCards};
+use razz_dealer::internal::engine::{LeaveCause, Micros};
+use razz_dealer::internal::history::{GameEvent, GameEventKind, KnownCards};
 use razz_dealer::pb::{self, GameEventType as Type, LeaveReason};
 use support::requests::{TABLE, close_table, leave_seat, settings, take_seat};
 use support::test_dealer::{chips, player, seat};

@@ -2,11 +2,11 @@
 
 use std::fmt::Write;
 
-use razz_dealer::engine::Preset;
-use razz_dealer::history::EndedHand;
-use razz_dealer::history::phh::play::{ComparedStacks, FallbackRules};
-use razz_dealer::history::phh::{self, RecordedHand};
-use razz_dealer::lab::playback::{Service, replay_parsed_hand};
+use razz_dealer::internal::engine::Preset;
+use razz_dealer::internal::history::EndedHand;
+use razz_dealer::internal::history::phh::play::{ComparedStacks, FallbackRules};
+use razz_dealer::internal::history::phh::{self, RecordedHand};
+use razz_dealer::internal::lab::playback::{Service, replay_parsed_hand};
 use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hands};
 use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, parse_hand, recorded_hand};
 

@@ -1,10 +1,10 @@
 //! Tests `razz-dealer show`, which prints a hand in human-readable form.
 
-use razz_dealer::engine::{Action, TableCommand, Viewer};
-use razz_dealer::fairness::Root;
-use razz_dealer::lab::players::deck;
+use razz_dealer::internal::engine::{Action, TableCommand, Viewer};
+use razz_dealer::internal::fairness::Root;
+use razz_dealer::internal::lab::players::deck;
+use razz_dealer::internal::record::HandRecord;
 use razz_dealer::pb;
-use razz_dealer::record::HandRecord;
 use support::command::{Process, command, run};
 use support::forger;
 use support::requests::{self, TABLE, player};

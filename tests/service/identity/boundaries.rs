@@ -1,6 +1,6 @@
 //! Tests both sides of each limit on names, keys, tokens and the `authorization` header.
 
-use razz_dealer::identity::{Caller, Role, TokenKeys};
+use razz_dealer::internal::identity::{Caller, Role, TokenKeys};
 use razz_dealer::pb;
 use razz_dealer::pb::server_service_client::ServerServiceClient;
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use razz_dealer::identity::{Caller, Role};
+use razz_dealer::internal::identity::{Caller, Role};
 use support::command::OutputWithTimeout;
 
 use super::auth_server::now_micros;

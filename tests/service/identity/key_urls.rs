@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use razz_dealer::grpc::Callers;
-use razz_dealer::identity::{Role, TokenRules};
-use razz_dealer::world::World;
+use razz_dealer::internal::grpc::Callers;
+use razz_dealer::internal::identity::{Role, TokenRules};
+use razz_dealer::internal::world::World;
 use serde_json::json;
 use support::command::{Process, ServeProcess};
 use support::errors::assert_error;
@@ -38,7 +38,7 @@ async fn unknown_token_key_triggers_a_rate_limited_download() {
     get_server_info(&serve, &new).await.expect("the first call with the new key");
     assert_error(&get_server_info(&serve, &old).await.expect_err("the old key was withdrawn"), UNKNOWN_KEY);
 
-    let clock = razz_dealer::world::Stopwatch::start();
+    let clock = razz_dealer::internal::world::Stopwatch::start();
     for number in 100..150 {
         assert_error(
             &get_server_info(&serve, &token_signed_by(number)).await.expect_err("an invented key"),

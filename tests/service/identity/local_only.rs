@@ -4,12 +4,12 @@ use std::future::ready;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::grpc::{self, Callers, Incoming};
-use razz_dealer::identity::Role;
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::grpc::{self, Callers, Incoming};
+use razz_dealer::internal::identity::Role;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use razz_dealer::pb::wallet_service_client::WalletServiceClient;
-use razz_dealer::world::World;
 use support::errors::assert_error;
 use support::requests::deposit;
 use support::test_dealer::{TestDb, sealing_key};

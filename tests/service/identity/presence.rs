@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::client::{Client, reason};
-use razz_dealer::dealer::RequestContext;
-use razz_dealer::engine::{TableCommand, Viewer};
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::dealer::RequestContext;
+use razz_dealer::internal::engine::{TableCommand, Viewer};
+use razz_dealer::internal::identity::Role;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::errors::assert_error;
 use support::relay::{Relay, host_and_port};

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, Kind, MessageDescriptor, Value};
-use razz_dealer::client::reason;
-use razz_dealer::grpc::ROLES;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::grpc::ROLES;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::codec::RawCodec;
 use tonic::codegen::http::uri::PathAndQuery;

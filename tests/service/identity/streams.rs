@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use prost::Message;
 use prost::bytes::{Buf, Bytes, BytesMut};
-use razz_dealer::client::reason;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::errors::assert_error;
 use support::http2::{RawClient, grpc_frame};

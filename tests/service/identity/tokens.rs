@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use razz_dealer::client::{Client, reason};
-use razz_dealer::engine::Micros;
-use razz_dealer::identity::{Caller, ClaimRules, Role, SigningKey, TokenError, TokenKeys, TokenRejection, TokenRules};
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::engine::Micros;
+use razz_dealer::internal::identity::{
+    Caller, ClaimRules, Role, SigningKey, TokenError, TokenKeys, TokenRejection, TokenRules,
+};
 use razz_dealer::pb;
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
@@ -255,7 +257,7 @@ fn tokens_need_no_process_wide_crypto_provider() {
     let caller = verify_at(&token_rules(), &keys, &token, now_micros()).expect("a valid token");
 
     assert_eq!(caller.name, "board");
-    assert!(razz_dealer::jsonwebtoken::crypto::CryptoProvider::try_get_default().is_none());
+    assert!(razz_dealer::internal::jsonwebtoken::crypto::CryptoProvider::try_get_default().is_none());
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tests whose view each role may request, and which roles see who made a request.
 
-use razz_dealer::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
+use razz_dealer::internal::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
 use razz_dealer::pb;
 use support::requests::{get_hand, sit_out, void};
 

@@ -1,7 +1,7 @@
 //! Tests how a gRPC-Web stream ends when its caller loses access.
 
-use razz_dealer::grpc::ConnectionSettings;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::grpc::ConnectionSettings;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::http2::grpc_frame;
 use support::wait::WithTimeout;

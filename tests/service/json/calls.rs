@@ -2,7 +2,7 @@
 
 use prost::Message;
 use prost_reflect::DynamicMessage;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::free_address;

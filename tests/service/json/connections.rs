@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::command::ServeProcess;
 use support::http2::Route;
 use support::requests::{TABLE, create, settings};

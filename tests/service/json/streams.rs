@@ -2,7 +2,7 @@
 
 use futures_util::TryStreamExt;
 use futures_util::future::join_all;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::requests::{TABLE, void};
 

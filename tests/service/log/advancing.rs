@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::TableRequest;
-use razz_dealer::evidence::{Checkpoint, Head, Leaf, Signer, Subject};
-use razz_dealer::ledger::Seq;
-use razz_dealer::record::Hash;
-use razz_dealer::store::Store;
-use razz_dealer::tlog::{Log, LogError};
+use razz_dealer::internal::dealer::TableRequest;
+use razz_dealer::internal::evidence::{Checkpoint, Head, Leaf, Signer, Subject};
+use razz_dealer::internal::ledger::Seq;
+use razz_dealer::internal::record::Hash;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::tlog::{Log, LogError};
 use sqlx::{Connection, Executor, PgConnection};
 use support::database::{run, tamper};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, settings};

@@ -5,11 +5,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use razz_dealer::dealer::HandResponse;
-use razz_dealer::keyfile::load_or_create;
+use razz_dealer::internal::dealer::HandResponse;
+use razz_dealer::internal::keyfile::load_or_create;
+use razz_dealer::internal::record::{ChainedRecord, HandRecord, Stream};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::record::{ChainedRecord, HandRecord, Stream};
-use razz_dealer::world::World;
 use support::command::{Process, RunOutput, command_for, run};
 use support::database::tamper;
 use support::test_dealer::{TestDb, TestDealer, sealing_key, settings};

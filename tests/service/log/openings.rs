@@ -1,9 +1,9 @@
 //! Tests that `ListDeckOpenings` returns each opening once, newest first, for any filter and page size.
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{RequestContext, TableRequest};
-use razz_dealer::engine::{TableCommand, Viewer};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{RequestContext, TableRequest};
+use razz_dealer::internal::engine::{TableCommand, Viewer};
+use razz_dealer::internal::ledger::TableId;
 use razz_dealer::pb;
 use support::database::tamper;
 use support::test_dealer::{TABLE, TestDb, TestDealer, chips, context, player, sealing_key, settings};

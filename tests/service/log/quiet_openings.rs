@@ -1,11 +1,11 @@
 //! Tests that a quiet deck opening is recorded, but is never revealed to the table's watchers.
 
 use prost::Message;
-use razz_dealer::dealer::{DealerError, TableCursor, TableWatch};
-use razz_dealer::engine::{Settings, TableCommand, TableEvent, Viewer};
-use razz_dealer::history::GameEventKind;
+use razz_dealer::internal::dealer::{DealerError, TableCursor, TableWatch};
+use razz_dealer::internal::engine::{Settings, TableCommand, TableEvent, Viewer};
+use razz_dealer::internal::history::GameEventKind;
+use razz_dealer::internal::record::{Seq, TableRecord, Tip};
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{Seq, TableRecord, Tip};
 use support::test_dealer::{TABLE, TestDb, TestDealer, context_with_id, player, sealing_key, settings};
 use support::wait::WithTimeout;
 

@@ -1,7 +1,7 @@
 //! Tests each reason for which a dealer refuses to extend, sign or prove a damaged log (promise 5).
 
-use razz_dealer::evidence::{Checkpoint, Signer};
-use razz_dealer::tlog::{Log, LogError, Progress};
+use razz_dealer::internal::evidence::{Checkpoint, Signer};
+use razz_dealer::internal::tlog::{Log, LogError, Progress};
 use support::witness::KEY;
 
 use super::signed_db::{OVER_ONE_TILE, SignedDb};

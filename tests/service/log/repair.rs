@@ -1,8 +1,8 @@
 //! Tests that dealers detect leaves that the database owner has damaged without updating their hashes, and that only
 //! starting a new log repairs the damage.
 
-use razz_dealer::evidence::{Leaf, Signer};
-use razz_dealer::tlog::{Log, LogError};
+use razz_dealer::internal::evidence::{Leaf, Signer};
+use razz_dealer::internal::tlog::{Log, LogError};
 use support::command;
 use support::database::{run, tamper};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, sealing_key};

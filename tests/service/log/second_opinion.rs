@@ -12,7 +12,7 @@ use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
-use razz_dealer::evidence::Signer;
+use razz_dealer::internal::evidence::Signer;
 use serde_json::Value;
 use support::command::{OutputWithTimeout, command, command_for};
 use tempfile::TempDir;

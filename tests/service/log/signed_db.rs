@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Baselines, Extent, Report, Scope, check_since};
-use razz_dealer::engine::TableCommand;
-use razz_dealer::record::Micros;
-use razz_dealer::store::{Store, StoreError};
-use razz_dealer::tlog::Log;
+use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, check_since};
+use razz_dealer::internal::engine::TableCommand;
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::store::{Store, StoreError};
+use razz_dealer::internal::tlog::Log;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteSynchronous};
 use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
 use support::forged_db::{Dialect, ForgedDb, Operation, Step};

@@ -1,8 +1,10 @@
 //! Tests the Merkle tree and its proofs against the definitions in RFC 6962, and the text formats of keys, notes and
 //! proofs.
 
-use razz_dealer::evidence::tree::{consistency_ranges, inclusion_ranges};
-use razz_dealer::evidence::{Checkpoint, Frontier, Head, Inclusion, SignatureError, Signer, TreeHash, Verifier};
+use razz_dealer::internal::evidence::tree::{consistency_ranges, inclusion_ranges};
+use razz_dealer::internal::evidence::{
+    Checkpoint, Frontier, Head, Inclusion, SignatureError, Signer, TreeHash, Verifier,
+};
 
 fn split_point(size: usize) -> usize {
     size.next_power_of_two() / 2

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::dealer::Decks;
-use razz_dealer::store::postgres::{Migrated, PostgresSettings, migrate};
-use razz_dealer::tlog::Log;
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::store::postgres::{Migrated, PostgresSettings, migrate};
+use razz_dealer::internal::tlog::Log;
 use sqlx::{Connection, Executor, PgConnection};
 use support::database::run;
 use support::test_dealer::{TestDb, TestDealer, sealing_key, settings};

@@ -4,9 +4,9 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use razz_dealer::client::{Client, follow, reason};
+use razz_dealer::internal::client::{Client, follow, reason};
+use razz_dealer::internal::world::Stopwatch;
 use razz_dealer::pb;
-use razz_dealer::world::Stopwatch;
 use support::command::{ServeProcess, command};
 use support::http2::RawClient;
 use support::six_max::{Request, SixMaxTable};

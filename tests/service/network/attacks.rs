@@ -7,10 +7,10 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use prost::bytes::Bytes;
-use razz_dealer::client::Client;
-use razz_dealer::grpc::MAX_CONNECTION_BYTES;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::grpc::MAX_CONNECTION_BYTES;
+use razz_dealer::internal::world::Stopwatch;
 use razz_dealer::pb;
-use razz_dealer::world::Stopwatch;
 use support::command::{OutputWithTimeout, ServeProcess};
 use support::http2::{Call, RawClient, Route, grpc_frame, ping_without_reading, send_then_idle};
 use tokio::task::JoinSet;

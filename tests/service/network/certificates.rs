@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use razz_dealer::client::{Address, Client, Tls};
+use razz_dealer::internal::client::{Address, Client, Tls};
 use support::command::OutputWithTimeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::crypto::ring;

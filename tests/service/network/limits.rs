@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use prost::bytes::Bytes;
-use razz_dealer::client::{Client, reason};
+use razz_dealer::internal::client::{Client, reason};
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, run};
 use support::http2::RawClient;

@@ -19,7 +19,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use prost::bytes::Bytes;
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, run};
 use support::http2::{Call, RawClient, Route, send_then_idle};

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use support::command::{OutputWithTimeout, ServeProcess, command};
 use support::wait::eventually;

@@ -2,7 +2,7 @@
 
 use futures_util::future::join_all;
 use prost::bytes::Bytes;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use support::http2::{RawClient, grpc_frame};
 use support::requests::{TABLE, get_table};
 use support::test_dealer::TestDb;

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use prost::Message;
 use prost::bytes::Bytes;
-use razz_dealer::client::Client;
-use razz_dealer::grpc::MAX_CONNECTION_BYTES;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::grpc::MAX_CONNECTION_BYTES;
 use razz_dealer::pb;
 use support::command::ServeProcess;
 use support::http2::{Call, PREFACE, RawClient, Route, grpc_frame, ping_without_reading, send_then_idle};

@@ -2,10 +2,10 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
-use razz_dealer::engine::Micros;
-use razz_dealer::identity::{Caller, Role, SigningKey, TokenRules};
+use razz_dealer::internal::engine::Micros;
+use razz_dealer::internal::identity::{Caller, Role, SigningKey, TokenRules};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::command::{ServeProcess, command};
 use support::errors::assert_error;
 use support::http2::{RawClient, Route, grpc_frame};
@@ -166,7 +166,7 @@ async fn player_connection_limit_closes_the_oldest_unshared_connection() {
     while stream.data().with_timeout("data").await.is_some() {}
     let status = Status::from_header_map(&stream.trailers().await.expect("an end").expect("trailers"));
     let status = status.expect("a status");
-    assert_eq!(razz_dealer::client::reason(&status), "STREAM_CLOSED");
+    assert_eq!(razz_dealer::internal::client::reason(&status), "STREAM_CLOSED");
     assert!(status.message().contains("connections from one player (the limit is 4)"), "{status:?}");
 
     for raw in newer.iter_mut().chain([&mut gateway]) {

@@ -10,7 +10,7 @@ use futures_util::future::{join_all, select};
 use h2::{Reason, RecvStream};
 use prost::Message;
 use prost::bytes::Buf;
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::ServeProcess;

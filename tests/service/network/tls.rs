@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, run};
 use support::http2::send_then_idle;

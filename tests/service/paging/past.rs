@@ -2,11 +2,11 @@
 //! enough real hands for three suspicious pairs would take too long.
 
 use prost::Message;
-use razz_dealer::engine::{Currency, Micros, PlayerId};
-use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::reports::count;
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::store::reports::{Batch, SeatChange, SeatRow, Stamp};
+use razz_dealer::internal::engine::{Currency, Micros, PlayerId};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::reports::count;
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::store::reports::{Batch, SeatChange, SeatRow, Stamp};
 use support::requests::player;
 
 pub const DAY: i64 = 48 * HALF_HOUR;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::Dealer;
-use razz_dealer::engine::Action::{self, BringIn, Call, Check, Complete, Fold, Raise};
-use razz_dealer::fairness::SealingKeys;
-use razz_dealer::grpc::Incoming;
+use razz_dealer::internal::dealer::Dealer;
+use razz_dealer::internal::engine::Action::{self, BringIn, Call, Check, Complete, Fold, Raise};
+use razz_dealer::internal::fairness::SealingKeys;
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::world::World;
 use support::requests::{self as ask, fresh_id, player};
 use support::test_dealer::{TestDb, sealing_key};
 use support::test_server::{TestServer, seeded_decks, view};

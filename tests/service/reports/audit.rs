@@ -4,10 +4,10 @@
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::audit::{Report, Scope, check};
+use razz_dealer::internal::audit::{Report, Scope, check};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::world::World;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TestDb, sealing_key};
 use support::test_server::{TestServer, seeded_decks};
@@ -109,7 +109,7 @@ async fn concurrent_play_and_report_rebuilds_cause_no_findings(db: &TestDb) {
     const SEED: u64 = 11;
     let store = db.store().await;
     let world = World::scripted(CLOCK_START_US, CLOCK_STEP_US, SEED);
-    let dealer = razz_dealer::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(SEED));
+    let dealer = razz_dealer::internal::dealer::Dealer::new(store.clone(), world, sealing_key(1), seeded_decks(SEED));
     let server = TestServer::serve(store, dealer.into(), Into::into).await;
     let mut room = Room::open(server.client.clone(), 2).await;
 

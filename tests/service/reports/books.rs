@@ -1,9 +1,9 @@
 //! Tests the pages and the queue of the reports that sum transfers. The simulation checks their figures.
 
-use razz_dealer::client::Client;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::identity::Role;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use sqlx::{Connection as _, PgConnection};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;

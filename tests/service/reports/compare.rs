@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use prost_types::Timestamp;
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb::{self, RakeGrouping as By};
 use support::requests::player;
 use support::wait::eventually;

@@ -1,9 +1,9 @@
 //! Tests the up cards and actions that the reports store for the detector of collusion. The bytes are stored, so their
 //! meaning must never change without a new version of the reports.
 
-use razz_dealer::engine::Currency;
+use razz_dealer::internal::engine::Currency;
+use razz_dealer::internal::reports::{Period, Snapshot};
 use razz_dealer::pb::{self, ActionType};
-use razz_dealer::reports::{Period, Snapshot};
 use support::test_server::TestServer;
 
 use super::compare::wait_for_reports;

@@ -2,9 +2,9 @@
 //! plays real hands and adds them to the reports again with different timestamps.
 
 use prost_types::Timestamp;
-use razz_dealer::engine::{Currency, Micros};
-use razz_dealer::reports::{Period, Snapshot, count};
-use razz_dealer::store::reports::{Batch, Stamp};
+use razz_dealer::internal::engine::{Currency, Micros};
+use razz_dealer::internal::reports::{Period, Snapshot, count};
+use razz_dealer::internal::store::reports::{Batch, Stamp};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use prost_reflect::{DescriptorPool, DynamicMessage};
 use prost_types::Timestamp;
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb::{self, TransferType};
 use support::requests::player;
 use support::wait::WithTimeout;

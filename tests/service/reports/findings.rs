@@ -1,10 +1,10 @@
 //! Tests each finding and warning that an audit can have about the reports, and reports that change during an audit.
 
 use prost::Message;
-use razz_dealer::audit::Scope;
-use razz_dealer::evidence::Leaf;
+use razz_dealer::internal::audit::Scope;
+use razz_dealer::internal::evidence::Leaf;
+use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use razz_dealer::pb;
-use razz_dealer::record::{Hash, Seq, Stream, chain};
 use support::forged_db::Dialect;
 use support::model::player;
 use support::test_server::TestServer;

@@ -1,7 +1,7 @@
 //! Tests that `ListQuickLosses` reports chip dumping at a real table. `tests/rules/quick_losses/` tests the rule
 //! itself.
 
-use razz_dealer::engine::Action::{BringIn, Call, Complete, Fold, Raise};
+use razz_dealer::internal::engine::Action::{BringIn, Call, Complete, Fold, Raise};
 use razz_dealer::pb;
 use support::requests::{self as ask, player};
 use support::test_dealer::TestDb;

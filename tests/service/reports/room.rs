@@ -1,8 +1,8 @@
 //! A fixture that plays seeded games in two currencies, with voided hands, side pots, rebuys, and players who join and
 //! leave.
 
-use razz_dealer::client::Client;
-use razz_dealer::lab::players::{Bots, Dice};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::players::{Bots, Dice};
 use razz_dealer::pb;
 use support::requests::{self as ask, fresh_id, player};
 use support::test_server::view;

@@ -1,12 +1,12 @@
 //! Tests that `ListSuspiciousPairs` reports a simulated colluding pair. `tests/rules/suspicion/` tests the detector
 //! itself.
 
-use razz_dealer::engine::{Currency, Micros};
-use razz_dealer::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::engine::{Currency, Micros};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::reports::count;
+use razz_dealer::internal::reports::facts::Facts;
+use razz_dealer::internal::store::reports::{Batch, Stamp};
 use razz_dealer::pb;
-use razz_dealer::reports::count;
-use razz_dealer::reports::facts::Facts;
-use razz_dealer::store::reports::{Batch, Stamp};
 use support::room::{Plan, Relationship};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::reports::ReportStore;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
-use razz_dealer::store::reports::ReportStore;
 use sqlx::{Connection, Executor, PgConnection};
 use support::database::{self, Database};
 use support::fleet::Fleet;

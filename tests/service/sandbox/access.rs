@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use prost::Message;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use support::codec::RawCodec;
 use support::command::{ServeProcess, command};
 use support::errors::{assert_error, describe_error};

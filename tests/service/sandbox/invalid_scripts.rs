@@ -1,6 +1,6 @@
 //! Tests that the sandbox rejects scripts that cannot be dealt.
 
-use razz_dealer::client::error_info_value;
+use razz_dealer::internal::client::error_info_value;
 use razz_dealer::pb;
 use support::requests::{ONE_HOUR, UNKNOWN_ID, close_after_hand, deal, update};
 use tonic::Code;

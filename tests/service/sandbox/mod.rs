@@ -9,8 +9,8 @@ mod webhooks;
 use std::net::SocketAddr;
 use std::process::{ChildStdin, Command, Stdio};
 
-use razz_dealer::client::{Client, reason};
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb::sandbox_service_client::SandboxServiceClient;
 use razz_dealer::pb::{self, Coded};
 use serde_json::Value;

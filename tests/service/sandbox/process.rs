@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use clap::CommandFactory;
-use razz_dealer::cli::Cli;
+use razz_dealer::internal::cli::Cli;
 use razz_dealer::pb;
 use support::command::{Process, ServeProcess, command, run};
 use support::requests::{TABLE, create, deposit};

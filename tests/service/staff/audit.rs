@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::audit::{Baselines, Extent, Scope, check, check_since};
+use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since};
 use razz_dealer::pb;
 use support::requests::{add_chips, leave_seat, settings, sit_in, sit_out, take_seat, withdraw};
 use support::test_dealer::TestDb;

@@ -1,9 +1,9 @@
 //! Tests the responses and staff records for a player with several cases. `suspensions` tests what the player can do.
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::store::staff::SHARED_CASE;
 use razz_dealer::pb::CaseStatus::{self, Blocking, Ended, Open};
 use razz_dealer::pb::{self, StaffRecordKind as Kind};
-use razz_dealer::store::staff::SHARED_CASE;
 use support::fleet::{Fleet, count_deadlocks, shut_down};
 use support::requests::{deposit, player, take_seat};
 use support::test_dealer::TestDb;

@@ -10,7 +10,7 @@ mod stops;
 mod suspensions;
 mod unnamed_cases;
 
-use razz_dealer::client::{Client, reason};
+use razz_dealer::internal::client::{Client, reason};
 use razz_dealer::pb;
 use support::requests::{fresh_id, player};
 use tonic::Status;

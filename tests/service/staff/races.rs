@@ -1,6 +1,6 @@
 //! Tests suspensions that race with buy-ins at other dealers, or that a crash interrupts.
 
-use razz_dealer::client::{Client, error_info_value};
+use razz_dealer::internal::client::{Client, error_info_value};
 use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::database::run;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::Client;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::http2::RawClient;

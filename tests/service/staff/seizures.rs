@@ -1,8 +1,8 @@
 //! Tests that staff can take chips from a wallet whose withdrawals stay blocked.
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::record::WalletRecord;
 use razz_dealer::pb;
-use razz_dealer::record::WalletRecord;
 use sha2::{Digest, Sha256};
 use sqlx::{Connection, PgConnection};
 use support::fleet::{Fleet, count_deadlocks, shut_down};
@@ -96,8 +96,8 @@ async fn only_the_specified_request_hash_marks_a_seizure() {
         server.client.staff.seize_chips(seize(1)).await.expect("seized").into_inner().transfer.expect("booked");
 
     assert_eq!((imitation.seized, seizure.seized), (false, true));
-    let wallet = razz_dealer::engine::PlayerId::new(&player(1)).expect("an ID");
-    let key = razz_dealer::store::RequestKey { actor: "platform".to_owned(), id: seizure.request_id };
+    let wallet = razz_dealer::internal::engine::PlayerId::new(&player(1)).expect("an ID");
+    let key = razz_dealer::internal::store::RequestKey { actor: "platform".to_owned(), id: seizure.request_id };
     let row = server.store.wallet_request(&wallet, &key).await.expect("read").expect("a row");
     assert_eq!(WalletRecord::decode(&row.bytes).expect("a record").origin.request_hash[..], expected.finalize()[..]);
     server.stop().await;

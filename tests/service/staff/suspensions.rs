@@ -1,7 +1,7 @@
 //! Tests what a suspended player can and cannot do. Each script follows one player.
 
 use prost_types::Timestamp;
-use razz_dealer::engine::Chips;
+use razz_dealer::internal::engine::Chips;
 use razz_dealer::pb;
 use support::older_tables::close_with_players;
 use support::requests::{

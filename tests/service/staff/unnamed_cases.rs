@@ -1,8 +1,8 @@
 //! Tests suspensions, reinstatements and seizures that name no case.
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::store::staff::SHARED_CASE;
 use razz_dealer::pb;
-use razz_dealer::store::staff::SHARED_CASE;
 use support::errors::assert_error;
 use support::requests::{fresh_id, player, withdraw};
 use support::test_dealer::TestDb;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::Chips;
-use razz_dealer::ledger::results;
-use razz_dealer::record::Micros;
-use razz_dealer::replay::{PlayedHand, PlayedTable};
-use razz_dealer::store::{AuditedHand, Row, StoredRecord, Total};
-use razz_dealer::world::World;
+use razz_dealer::internal::engine::Chips;
+use razz_dealer::internal::ledger::results;
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::replay::{PlayedHand, PlayedTable};
+use razz_dealer::internal::store::{AuditedHand, Row, StoredRecord, Total};
+use razz_dealer::internal::world::World;
 use support::model::{Model, request_key};
 use tokio::task::JoinSet;
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::ledger::Seq;
-use razz_dealer::store::{Commit, StoreError, TransferQuery, TransferScope};
-use razz_dealer::world::Stopwatch;
+use razz_dealer::internal::ledger::Seq;
+use razz_dealer::internal::store::{Commit, StoreError, TransferQuery, TransferScope};
+use razz_dealer::internal::world::Stopwatch;
 use support::model::{BuildCommit, Model, chips};
 use support::wait::WithTimeout;
 use tokio::task::JoinSet;

@@ -1,9 +1,9 @@
 //! Tests that the store keeps chips of different currencies apart.
 
-use razz_dealer::engine::{Currency, PlayerId, TableCommand};
-use razz_dealer::ledger::{HOUSE, TransferKind};
-use razz_dealer::replay::PlayedWallet;
-use razz_dealer::store::{
+use razz_dealer::internal::engine::{Currency, PlayerId, TableCommand};
+use razz_dealer::internal::ledger::{HOUSE, TransferKind};
+use razz_dealer::internal::replay::PlayedWallet;
+use razz_dealer::internal::store::{
     Commit, PlayerTransferQuery, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransferScope,
     WalletFilter,
 };

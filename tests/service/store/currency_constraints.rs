@@ -1,7 +1,7 @@
 //! Tests that the schema rejects SQL that moves chips between currencies, whether the role `razz_dealer` runs it in
 //! Postgres or it is run by mistake in `SQLite`.
 
-use razz_dealer::store::Store;
+use razz_dealer::internal::store::Store;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{AssertSqlSafe, ConnectOptions, Connection, PgConnection};
 use support::database::{Database, url};

@@ -1,7 +1,7 @@
 //! Tests the storage of sealed decks and the rotation of their keys (promise 3 in `docs/guarantees.md`).
 
-use razz_dealer::fairness::{SealingKey, SealingKeys};
-use razz_dealer::store::{SealedDeck, StoreError, StoredDeck};
+use razz_dealer::internal::fairness::{SealingKey, SealingKeys};
+use razz_dealer::internal::store::{SealedDeck, StoreError, StoredDeck};
 use support::model::Model;
 
 use super::{SharedStore, assert_rejected, read_all_pages};

@@ -1,9 +1,9 @@
 //! Tests how the store reports the errors of Postgres.
 
-use razz_dealer::client::error_info_value;
+use razz_dealer::internal::client::error_info_value;
+use razz_dealer::internal::store::postgres::{PostgresSettings, migrate};
+use razz_dealer::internal::store::{Store, StoreError};
 use razz_dealer::pb;
-use razz_dealer::store::postgres::{PostgresSettings, migrate};
-use razz_dealer::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use support::database::{Database, run};
 use support::fleet::Fleet;

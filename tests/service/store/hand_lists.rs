@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::PlayerId;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::store::{HandEnd, HandQuery, Store};
+use razz_dealer::internal::engine::PlayerId;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::store::{HandEnd, HandQuery, Store};
 use support::model::{Model, player};
 
 use super::lobby::seat_player;

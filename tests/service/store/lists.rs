@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::{Settings, TableCommand, TableSettings};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::{Commit, OpenHand, OpenHandTotals, Row};
+use razz_dealer::internal::engine::{Settings, TableCommand, TableSettings};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::{Commit, OpenHand, OpenHandTotals, Row};
 use support::model::{Model, chips, settings};
 use support::test_dealer::HOUR_MS;
 

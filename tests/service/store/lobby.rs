@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::engine::{PlayerId, Settings, Stakes, TableCommand, TableSettings};
-use razz_dealer::ledger::{TableId, TransferKind};
-use razz_dealer::record::Micros;
-use razz_dealer::replay::{PlayedTable, PlayedWallet};
-use razz_dealer::store::{Commit, ListedTable, LobbyFilter, Row, Store};
+use razz_dealer::internal::engine::{PlayerId, Settings, Stakes, TableCommand, TableSettings};
+use razz_dealer::internal::ledger::{TableId, TransferKind};
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::replay::{PlayedTable, PlayedWallet};
+use razz_dealer::internal::store::{Commit, ListedTable, LobbyFilter, Row, Store};
 use support::model::{Model, chips, player, request_key, seat, settings, transfer};
 use tokio::task::JoinSet;
 

@@ -27,7 +27,7 @@ mod transfers;
 
 use std::sync::Arc;
 
-use razz_dealer::store::{Commit, Store, StoreError};
+use razz_dealer::internal::store::{Commit, Store, StoreError};
 use support::model::Model;
 
 type SharedStore = Arc<dyn Store>;

@@ -1,7 +1,7 @@
 //! Tests that the store never creates or loses a chip (promise 2 in `docs/guarantees.md`).
 
-use razz_dealer::engine::{Chips, TableCommand};
-use razz_dealer::store::{Commit, Store, StoreError, Total};
+use razz_dealer::internal::engine::{Chips, TableCommand};
+use razz_dealer::internal::store::{Commit, Store, StoreError, Total};
 use support::model::{Model, chips, player};
 
 use super::{SharedStore, assert_matches_model, assert_rejected};
@@ -82,7 +82,7 @@ pub(super) async fn wallets_and_tables_cannot_exceed_chip_limit(store: SharedSto
 
 pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
     let mut model = Model::with_played_hand(&*store, 1).await;
-    let settle_with = |change: fn(&mut razz_dealer::store::End)| {
+    let settle_with = |change: fn(&mut razz_dealer::internal::store::End)| {
         let Commit::End(mut end) = model.settle("settle") else { panic!("not an end") };
         change(&mut end);
         Commit::End(end)

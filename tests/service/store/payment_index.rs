@@ -1,6 +1,6 @@
 //! Tests how `migrate` builds the index of payments in a database that is in use.
 
-use razz_dealer::store::postgres::{PostgresSettings, migrate};
+use razz_dealer::internal::store::postgres::{PostgresSettings, migrate};
 use sqlx::{Connection as _, PgConnection, query_scalar, raw_sql};
 use support::database::{Database, run};
 use support::test_server::TestServer;

@@ -1,9 +1,9 @@
 //! Tests that polls do not get dearer with the number of months. Postgres locks each partition that it plans for, so a
 //! poll that succeeds while a partition is locked has not planned for it.
 
-use razz_dealer::engine::Micros;
-use razz_dealer::ledger::{HandId, Seq};
-use razz_dealer::store::{Commit, SeenTable, Store};
+use razz_dealer::internal::engine::Micros;
+use razz_dealer::internal::ledger::{HandId, Seq};
+use razz_dealer::internal::store::{Commit, SeenTable, Store};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use support::database::{Database, run, url};
 use support::model::Model;

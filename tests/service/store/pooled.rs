@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::store::postgres::PostgresStore;
+use razz_dealer::internal::store::postgres::PostgresStore;
 use support::database::Database;
 use support::pooler::Pooler;
 

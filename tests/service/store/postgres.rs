@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::PlayerId;
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::engine::PlayerId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection as _, PgConnection};
 use support::database::Database;
 use support::wait::eventually;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::{Database, run};
 
 use super::SharedStore;

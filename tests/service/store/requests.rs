@@ -1,6 +1,6 @@
 //! Tests that the store detects duplicate requests, and never mistakes a different request for a duplicate.
 
-use razz_dealer::store::{Commit, RequestKey, StoreError};
+use razz_dealer::internal::store::{Commit, RequestKey, StoreError};
 use support::model::{Model, request_key};
 
 use super::{SharedStore, assert_rejected};

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::Tip;
-use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable};
-use razz_dealer::store::{Commit, LobbyFilter, OpenHandTotals, StoreError, StoredHand, TransferQuery, TransferScope};
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::Tip;
+use razz_dealer::internal::replay::{HandCards, PlayedHand, PlayedTable};
+use razz_dealer::internal::store::{
+    Commit, LobbyFilter, OpenHandTotals, StoreError, StoredHand, TransferQuery, TransferScope,
+};
 use support::model::{BuildCommit, Model, player, request_key};
 
 use super::{SharedStore, assert_matches_model, assert_rejected};

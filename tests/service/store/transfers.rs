@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::TableCommand;
-use razz_dealer::ledger::{Seq, Transfer, TransferKind};
-use razz_dealer::record::Micros;
-use razz_dealer::store::{Commit, Store, StoredTransfer, TransferQuery, TransferScope};
+use razz_dealer::internal::engine::TableCommand;
+use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::store::{Commit, Store, StoredTransfer, TransferQuery, TransferScope};
 use support::model::{Model, chips, seat};
 
 use super::{SharedStore, read_all_pages};

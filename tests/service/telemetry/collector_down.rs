@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::world::{Stopwatch, World};
+use razz_dealer::internal::world::{Stopwatch, World};
 use support::command::{ServeProcess, free_address};
 use tokio::net::TcpListener;
 

@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use razz_dealer::client::Client;
-use razz_dealer::lab::players::Bots;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::players::Bots;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, free_address};
 use support::requests::{TABLE, act, create, deal, deposit, settings, take_seat};

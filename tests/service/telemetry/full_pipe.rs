@@ -2,7 +2,7 @@
 
 use std::process::ChildStderr;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use support::command::{Process, command, free_address, lines_with_timeout};
 use support::requests::{UNKNOWN_ID, get_table};
 use support::wait::{TIMEOUT, WithTimeout, eventually};

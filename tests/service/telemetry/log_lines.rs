@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{File, read_to_string};
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use serde_json::Value;
 use support::command::{Process, command, run};
 use support::wait::{TIMEOUT, eventually};

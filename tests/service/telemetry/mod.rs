@@ -16,8 +16,8 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
 
-use razz_dealer::client::Client;
-use razz_dealer::lab::players::Bots;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::players::Bots;
 use support::command::command;
 use support::six_max::{NO_DELAY, SixMaxTable, decode_view};
 

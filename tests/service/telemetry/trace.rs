@@ -2,11 +2,11 @@
 
 use opentelemetry_proto::tonic::trace::v1::Span;
 use opentelemetry_proto::tonic::trace::v1::span::SpanKind;
-use razz_dealer::client::Client;
-use razz_dealer::engine::Action;
-use razz_dealer::record::HandRecord;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::record::HandRecord;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::collector::{Collector, attribute_text, value_text};
 use support::command::ServeProcess;
 use support::six_max::{Request, SixMaxTable, decode_view};

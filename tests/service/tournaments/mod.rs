@@ -6,9 +6,9 @@ mod stops;
 mod wsop;
 
 use prost_types::{Duration, Timestamp};
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::requests::{ONE_HOUR, TABLE, create, deposit, get_table, settings, take_seat};
 use support::wait::eventually;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection, query_scalar};
 use support::command::ServeProcess;
@@ -145,7 +145,7 @@ async fn restart_restores_the_tournament_clock(db: &TestDb) {
     let dealer = db.serve();
     let client = &mut dealer.client().await;
     let refusal = client.dealer.deal(pb::DealRequest { table_id: SECOND_TABLE.to_owned(), ..deal(1) }).await;
-    assert_eq!(razz_dealer::client::reason(&refusal.expect_err("paused")), "TOURNAMENT_PAUSED");
+    assert_eq!(razz_dealer::internal::client::reason(&refusal.expect_err("paused")), "TOURNAMENT_PAUSED");
     eventually("the copy", async || pause_state(&fetch_table(client, TABLE).await).0).await;
     dealer.kill();
     db.reconcile().await;

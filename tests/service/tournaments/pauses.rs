@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::client::{Client, error_info_value, reason};
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::grpc::Incoming;
+use razz_dealer::internal::client::{Client, error_info_value, reason};
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::on_both_stores;
 use support::requests::{TABLE, close_table, deal, pause, resume, update};
 use support::test_dealer::{TestDb, sealing_key};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::Decks;
-use razz_dealer::engine::Viewer;
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::engine::Viewer;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, sealing_key, settings};
 use support::wait::WithTimeout;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::{Chips, TableCommand, TableSettings};
+use razz_dealer::internal::engine::{Chips, TableCommand, TableSettings};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, settings};
 use support::wait::eventually_within;
 
@@ -20,7 +20,7 @@ async fn table_keeps_dealing_when_seat_cannot_be_freed() {
     // Deal first: between hands, `LeaveSeat` would be rejected immediately, but during a hand it is deferred.
     dealer.deal().await;
     dealer.change(leave).await.expect("it leaves when the hand is over");
-    let void = razz_dealer::dealer::TableRequest::Void { hand: 1, reason: "a test".into() };
+    let void = razz_dealer::internal::dealer::TableRequest::Void { hand: 1, reason: "a test".into() };
     dealer.play(void).await.expect("voided");
 
     eventually_within(Duration::from_secs(9), "the second hand", async || {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb::{self, ActionType, RulesPreset};
 use support::faults::{Fault, FaultyStore};
 use support::requests::{TABLE, act, get_table, open_deck, player, settings, void};

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::dealer::{DealerError, Decks, TableCursor};
-use razz_dealer::engine::{Settings, TableCommand, Viewer};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::dealer::{DealerError, Decks, TableCursor};
+use razz_dealer::internal::engine::{Settings, TableCommand, Viewer};
+use razz_dealer::internal::ledger::TableId;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{
     HOUR_MS, TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, seat, settings, viewer,

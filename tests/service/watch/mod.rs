@@ -17,10 +17,10 @@ mod streams;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{DealerError, TableCursor, TableUpdate, TableWatch};
-use razz_dealer::engine::{Seat, TableCommand, Viewer};
-use razz_dealer::history::{GameEvent, KnownCards};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::dealer::{DealerError, TableCursor, TableUpdate, TableWatch};
+use razz_dealer::internal::engine::{Seat, TableCommand, Viewer};
+use razz_dealer::internal::history::{GameEvent, KnownCards};
+use razz_dealer::internal::ledger::TableId;
 use support::test_dealer::{TestDb, TestDealer, player, settings, viewer};
 use support::wait::WithTimeout;
 
@@ -133,7 +133,10 @@ async fn hand_stream_delivers_events_until_hand_ends(db: &TestDb) {
     assert_eq!((first.events.len(), first.hand.tip), (0, hand.tip));
 
     let finished = dealer.play_out(hand.clone()).await;
-    dealer.play(razz_dealer::dealer::TableRequest::Settle { hand: finished.view.number }).await.expect("settled");
+    dealer
+        .play(razz_dealer::internal::dealer::TableRequest::Settle { hand: finished.view.number })
+        .await
+        .expect("settled");
     dealer.deal().await;
 
     let mut received = Vec::new();

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::Decks;
-use razz_dealer::engine::{TableCommand, Viewer};
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::engine::{TableCommand, Viewer};
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::run;
 use support::fleet::Fleet;
 use support::test_dealer::{TABLE, TestDb, TestDealer, player, sealing_key};

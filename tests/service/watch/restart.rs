@@ -1,6 +1,6 @@
 //! Tests that a turn does not stay at 0 seconds after its dealer has restarted.
 
-use razz_dealer::engine::{Clock, Settings};
+use razz_dealer::internal::engine::{Clock, Settings};
 use razz_dealer::pb;
 use support::test_dealer::{HOUR_MS, TestDb, settings};
 use support::wait::eventually;

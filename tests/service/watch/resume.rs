@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{DealerError, TableUpdate};
-use razz_dealer::engine::{TableCommand, Viewer};
+use razz_dealer::internal::dealer::{DealerError, TableUpdate};
+use razz_dealer::internal::engine::{TableCommand, Viewer};
 use support::test_dealer::{TestDb, TestDealer, player, sealing_key, settings, viewer};
 use support::test_server::seeded_decks;
 use support::wait::WithTimeout;
@@ -29,7 +29,7 @@ async fn resuming_from_any_update_delivers_exactly_the_remaining_events(db: &Tes
         let toggle = TableCommand::SetSittingOut { player: player(4), sitting_out };
         dealer.change(toggle).await.expect("sits out or in");
         let finished = dealer.play_out(hand).await;
-        let settle = razz_dealer::dealer::TableRequest::Settle { hand: finished.view.number };
+        let settle = razz_dealer::internal::dealer::TableRequest::Settle { hand: finished.view.number };
         dealer.play(settle).await.expect("settled");
     }
     let updates = drain_updates(&dealer, &mut watch).await;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, Decks, HandResponse, TableRequest, TableResponse};
-use razz_dealer::engine::{Settings, TableCommand, TableSettings, Viewer};
-use razz_dealer::record::Tip;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, Decks, HandResponse, TableRequest, TableResponse};
+use razz_dealer::internal::engine::{Settings, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::record::Tip;
+use razz_dealer::internal::world::World;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{
     TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, seat, settings, viewer,

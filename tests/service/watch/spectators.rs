@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{DealerError, RequestContext, TableRequest};
-use razz_dealer::engine::{Settings, TableCommand, Viewer};
+use razz_dealer::internal::dealer::{DealerError, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{Settings, TableCommand, Viewer};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{
     TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, seat, settings, viewer,

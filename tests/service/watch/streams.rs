@@ -1,13 +1,13 @@
 //! Tests that open streams never block other calls, since a stream can stay open indefinitely.
 
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use support::command::ServeProcess;
 use support::six_max::{NO_DELAY, SixMaxTable};
 use support::wait::WithTimeout;
 
 /// Creates a table, and returns a request to watch it.
-async fn create_table(client: &mut razz_dealer::client::Client) -> pb::WatchTableRequest {
+async fn create_table(client: &mut razz_dealer::internal::client::Client) -> pb::WatchTableRequest {
     let table_id = "0198c0de-0000-7000-8000-00000000000a".to_owned();
     let settings = Some(SixMaxTable::new(1, 1, NO_DELAY).settings());
     let create = pb::CreateTableRequest { table_id: table_id.clone(), settings, request_id: "create".to_owned() };

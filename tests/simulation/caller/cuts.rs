@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use razz_dealer::dealer::{DealerError, HandResponse, TableRequest};
-use razz_dealer::engine::{Cut, Pledge, Rejection, Seat, TableCommand};
-use razz_dealer::fairness::pledge_of;
+use razz_dealer::internal::dealer::{DealerError, HandResponse, TableRequest};
+use razz_dealer::internal::engine::{Cut, Pledge, Rejection, Seat, TableCommand};
+use razz_dealer::internal::fairness::pledge_of;
 
 use super::{CallResult, Caller, Step};
 

@@ -1,8 +1,8 @@
 //! A caller for a database that can lose acknowledged records. It keeps no state between requests, and accepts any
 //! rejection.
 
-use razz_dealer::dealer::{DealerError, TableRequest};
-use razz_dealer::engine::{Status, TableCommand};
+use razz_dealer::internal::dealer::{DealerError, TableRequest};
+use razz_dealer::internal::engine::{Status, TableCommand};
 
 use super::{Caller, Step};
 use crate::tables::chips;

@@ -6,13 +6,13 @@ mod data_loss;
 
 use std::rc::Rc;
 
-use razz_dealer::dealer::{DealerError, HandResponse, RequestContext, RequestId, TableRequest};
-use razz_dealer::engine::{
+use razz_dealer::internal::dealer::{DealerError, HandResponse, RequestContext, RequestId, TableRequest};
+use razz_dealer::internal::engine::{
     Chips, Micros, PlayerId, PlayerName, Rejection, Seat, Status, TableCommand, TableSettings, Viewer,
 };
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::RequestKey;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::RequestKey;
 use support::low_cards;
 
 use crate::fleet::{Fleet, is_retryable};
@@ -127,7 +127,7 @@ impl Caller {
         loop {
             let (table, settings, context) = (self.table, self.settings.clone(), context.clone());
             let number = self.dice.below(8);
-            let call = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| {
+            let call = async |dealer: std::sync::Arc<razz_dealer::internal::dealer::Dealer>| {
                 dealer.create_table(table, settings, &context).await
             };
             match self.fleet.call(number, call).await {
@@ -187,8 +187,9 @@ impl Caller {
         loop {
             let table = self.table;
             let number = self.dice.below(8);
-            let call =
-                async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| dealer.table(table, &Viewer::Public).await;
+            let call = async |dealer: std::sync::Arc<razz_dealer::internal::dealer::Dealer>| {
+                dealer.table(table, &Viewer::Public).await
+            };
             match self.fleet.call(number, call).await {
                 Some(Ok(table)) => return self.update_hand(Ok(table.hand)),
                 Some(Err(error)) if !is_retryable(&error) => panic!("{error:?}"),
@@ -395,7 +396,7 @@ impl Caller {
 /// Sends a request to random dealers until one returns a success or a permanent error.
 async fn send(fleet: &Fleet, table: TableId, dice: &mut Dice, context: RequestContext, step: &Step) -> CallResult {
     loop {
-        let call = async |dealer: std::sync::Arc<razz_dealer::dealer::Dealer>| match step.clone() {
+        let call = async |dealer: std::sync::Arc<razz_dealer::internal::dealer::Dealer>| match step.clone() {
             Step::Hand(request) => dealer.play(table, &context, &request, &Viewer::Public).await.map(Some),
             Step::Table(command) => dealer.change_table(table, command, &context).await.map(|_| None),
             Step::Deposit(player, chips) => dealer.deposit(player, chips, &context).await.map(|_| None),

@@ -1,7 +1,7 @@
 //! Tests of what a dealer does without a request: dealing and settling hands, and freeing the seats of players who
 //! leave.
 
-use razz_dealer::engine::{Action, Clock, Seat, TableCommand, TableEvent, TableSettings};
+use razz_dealer::internal::engine::{Action, Clock, Seat, TableCommand, TableEvent, TableSettings};
 
 use super::room::{
     ANTE, ONE_PLAYER, Room, STACK, TAKEOVER_MS, THREE_DEALERS, THREE_PLAYERS, TWO_DEALERS, TWO_PLAYERS, player,
@@ -129,14 +129,14 @@ async fn leaving_player_is_folded_and_unseated_at_hand_end() {
         room.run_due_work().await;
 
         let seat = Seat::new(second).expect("a seat");
-        let left = razz_dealer::engine::Chips::new(STACK - ANTE).expect("chips");
+        let left = razz_dealer::internal::engine::Chips::new(STACK - ANTE).expect("chips");
         assert_eq!(
             room.automatic_events(),
             [TableEvent::SeatLeft {
                 seat,
                 player: player(second),
                 chips: left,
-                cause: razz_dealer::engine::LeaveCause::Asked
+                cause: razz_dealer::internal::engine::LeaveCause::Asked
             }]
         );
         assert_eq!(room.balance(second), STACK - ANTE, "all but the ante");

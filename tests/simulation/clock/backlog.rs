@@ -1,8 +1,8 @@
 //! Tests of R38 and R40 when thousands of clocks expire at the same time. A long timer queue does not count as an
 //! outage while it makes progress.
 
-use razz_dealer::engine::{Action, TableCommand};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::engine::{Action, TableCommand};
+use razz_dealer::internal::ledger::TableId;
 
 use super::room::{NO_PLAYERS, ONE_DEALER, Room, THREE_PLAYERS, TURN_MS, player, settings};
 use super::{turn_order, with_clock, with_time_bank};

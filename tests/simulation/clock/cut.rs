@@ -1,9 +1,9 @@
 //! Tests that a hand waits no longer than `cut_time` for its cuts (R46), even if cutting programs, dealers or the clock
 //! fail.
 
-use razz_dealer::audit::reconcile;
-use razz_dealer::dealer::DealerError;
-use razz_dealer::engine::{Cut, Rejection, TableSettings};
+use razz_dealer::internal::audit::reconcile;
+use razz_dealer::internal::dealer::DealerError;
+use razz_dealer::internal::engine::{Cut, Rejection, TableSettings};
 
 use super::room::{ONE_DEALER, Room, TAKEOVER_MS, THREE_PLAYERS, TWO_DEALERS, settings};
 

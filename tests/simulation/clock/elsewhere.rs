@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{HandResponse, SettingsUpdate};
-use razz_dealer::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
+use razz_dealer::internal::dealer::{HandResponse, SettingsUpdate};
+use razz_dealer::internal::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
 
 use super::room::{Room, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player};
 use super::{turn_order, with_clock};

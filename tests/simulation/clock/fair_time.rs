@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, Limits};
-use razz_dealer::engine::{Action, TableCommand, TableSettings};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::store::{Epoch, StoreError};
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, Limits};
+use razz_dealer::internal::engine::{Action, TableCommand, TableSettings};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::store::{Epoch, StoreError};
+use razz_dealer::internal::world::World;
 use tokio::sync::Notify;
 
 use super::room::{

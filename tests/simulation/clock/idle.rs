@@ -1,7 +1,7 @@
 //! Tests of the automatic changes at cash tables: freeing seats after `sit_out_limit`, and closing after the hand.
 
-use razz_dealer::engine::{Action, Clock, LeaveCause, Rake, Seat, TableCommand, TableEvent, TableSettings};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::engine::{Action, Clock, LeaveCause, Rake, Seat, TableCommand, TableEvent, TableSettings};
+use razz_dealer::internal::ledger::TableId;
 
 use super::room::{
     HOUR_MS, NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, THREE_PLAYERS, TWO_DEALERS, TWO_PLAYERS, chips, player,

@@ -15,8 +15,8 @@ mod stopped;
 mod tournament;
 mod viewers;
 
-use razz_dealer::dealer::DealerError;
-use razz_dealer::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};
+use razz_dealer::internal::dealer::DealerError;
+use razz_dealer::internal::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};
 
 use room::{
     HOUR_MS, ONE_DEALER, Room, TAKEOVER_MS, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TURN_SECS, TWO_DEALERS, player,
@@ -292,7 +292,7 @@ async fn player_sits_out_after_two_consecutive_missed_turns() {
     assert!(room.automatic_events().is_empty());
 
     room.wait(TURN_MS).await;
-    let seat = razz_dealer::engine::Seat::new(first).expect("a seat");
+    let seat = razz_dealer::internal::engine::Seat::new(first).expect("a seat");
     assert_eq!(room.automatic_events(), [TableEvent::FoundAbsent { seat, hand: 1 }]);
 
     // The dealer acts immediately for the absent player for the rest of the hand.

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Currency, LeaveCause, Level, Micros, Stakes, TableEvent, TableSettings, Tournament};
+use razz_dealer::internal::engine::{
+    Currency, LeaveCause, Level, Micros, Stakes, TableEvent, TableSettings, Tournament,
+};
 
 use super::room::{Room, STACK, TWO_DEALERS, TWO_PLAYERS, chips, settings};
 

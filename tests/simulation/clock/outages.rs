@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use razz_dealer::dealer::DealerError;
-use razz_dealer::engine::{Action, TableCommand};
-use razz_dealer::store::{Heartbeat, StoreError};
+use razz_dealer::internal::dealer::DealerError;
+use razz_dealer::internal::engine::{Action, TableCommand};
+use razz_dealer::internal::store::{Heartbeat, StoreError};
 
 use super::room::{ONE_DEALER, Room, TABLE, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player, settings};
 use super::turn_order;

@@ -3,17 +3,17 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{
+use razz_dealer::internal::dealer::{
     Dealer, DealerError, Decks, HandResponse, IdleHands, RequestContext, RequestId, TableRequest,
 };
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Chips, Clock, Cut, Event, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, TableEvent,
     TableSettings, Viewer,
 };
-use razz_dealer::fairness::{SealingKey, pledge_of};
-use razz_dealer::ledger::TableId;
-use razz_dealer::record::{HandRecord, TableRecord};
-use razz_dealer::world::World;
+use razz_dealer::internal::fairness::{SealingKey, pledge_of};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::record::{HandRecord, TableRecord};
+use razz_dealer::internal::world::World;
 
 use crate::memory::MemoryStore;
 

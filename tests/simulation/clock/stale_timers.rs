@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Clock, TableCommand, TableSettings};
+use razz_dealer::internal::engine::{Clock, TableCommand, TableSettings};
 use tokio::sync::Notify;
 
 use super::room::{ONE_DEALER, Room, TABLE, THREE_PLAYERS, TURN_MS, TWO_PLAYERS, player, settings};

@@ -1,7 +1,7 @@
 //! Tests of the timers of cash tables while play is stopped.
 
-use razz_dealer::engine::{LeaveCause, TableCommand, TableSettings};
-use razz_dealer::store::staff::StaffKind::{self, Reopen, Stop};
+use razz_dealer::internal::engine::{LeaveCause, TableCommand, TableSettings};
+use razz_dealer::internal::store::staff::StaffKind::{self, Reopen, Stop};
 
 use super::cut::with_cuts;
 use super::idle::{SIT_OUT_LIMIT_MS, freed_seats, sit_out, with_sit_out_limit};

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{DealerError, RequestContext, TableRequest, TableResponse};
-use razz_dealer::engine::{
+use razz_dealer::internal::dealer::{DealerError, RequestContext, TableRequest, TableResponse};
+use razz_dealer::internal::engine::{
     Currency, LeaveCause, Level, Micros, Rejection, Seat, Stakes, TableCommand, TableEvent, TableSettings, Tournament,
     Viewer,
 };
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::ledger::TableId;
 
 use super::room::{NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, TURN_MS, chips, player, settings};
 

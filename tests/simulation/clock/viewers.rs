@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use razz_dealer::dealer::{HandResponse, HandWatch};
-use razz_dealer::engine::{TableCommand, Viewer};
-use razz_dealer::world::Stopwatch;
+use razz_dealer::internal::dealer::{HandResponse, HandWatch};
+use razz_dealer::internal::engine::{TableCommand, Viewer};
+use razz_dealer::internal::world::Stopwatch;
 use tokio::time::{sleep, timeout};
 
 use super::room::{

@@ -1,7 +1,7 @@
 //! Tests who may request each kind of table record. `forged` tests the same for the records of hands and wallets.
 
-use razz_dealer::engine::LeaveCause::{Asked, Closed, Idle};
-use razz_dealer::engine::TableEvent::{
+use razz_dealer::internal::engine::LeaveCause::{Asked, Closed, Idle};
+use razz_dealer::internal::engine::TableEvent::{
     self, CardKeySet, ClosesAfterHand, ConnectionChanged, FoundAbsent, LeavesAfterHand, LeavesAfterPlay, RanOutOfChips,
     Removed, SettingsChanged, TableClosed,
 };

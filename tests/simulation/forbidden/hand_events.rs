@@ -1,12 +1,12 @@
 //! Tests that a hand rejects the events that cannot have happened in its state.
 
-use razz_dealer::engine::Due::{self, Ante, Award, Bet, Choice, Cuts, Reveal, Settlement};
-use razz_dealer::engine::Event::{
+use razz_dealer::internal::engine::Due::{self, Ante, Award, Bet, Choice, Cuts, Reveal, Settlement};
+use razz_dealer::internal::engine::Event::{
     self, AntePosted, CardDealt, ClockRestarted, CutMade, DeckCut, HandMucked, HandSettled, HandShown, HandVoided,
     PotAwarded, ShowOffered, TimeBankUsed, TimedOut,
 };
-use razz_dealer::engine::InvalidEvent::{self, CardTwice, NotDue, Wrong};
-use razz_dealer::engine::{Card, Chips, Cut, Hand, Opening, Pledge, Positions};
+use razz_dealer::internal::engine::InvalidEvent::{self, CardTwice, NotDue, Wrong};
+use razz_dealer::internal::engine::{Card, Chips, Cut, Hand, Opening, Pledge, Positions};
 use support::test_dealer::{chips, player, seat};
 
 use super::house::{LIMIT_MS, RAKE, STACK, cash, dealt_in, deck};

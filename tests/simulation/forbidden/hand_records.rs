@@ -1,6 +1,6 @@
 //! Tests that an audit reports hand records whose events are all possible, but are wrongly grouped or come too early.
 
-use razz_dealer::engine::Event::{self, ClockRestarted, HandShown, TimeBankUsed, TimedOut};
+use razz_dealer::internal::engine::Event::{self, ClockRestarted, HandShown, TimeBankUsed, TimedOut};
 use support::forger::ForgedHand;
 use support::test_dealer::seat;
 

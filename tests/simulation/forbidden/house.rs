@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{self, Finding};
-use razz_dealer::engine::{
-    Action, Card, Chips, Command, Currency, DealtIn, Deck, DeckOrigin, Event, Hand, LeaveCause, Level, Micros, Opening, PerSeat,
-    Pledge, RULES_REVISION, Rake, RecordedDeck, Stops, Table, TableEvent, TableSettings, Tournament, decide,
+use razz_dealer::internal::audit::{self, Finding};
+use razz_dealer::internal::engine::{
+    Action, Card, Chips, Command, Currency, DealtIn, Deck, DeckOrigin, Event, Hand, LeaveCause, Level, Micros, Opening,
+    PerSeat, Pledge, RULES_REVISION, Rake, RecordedDeck, Stops, Table, TableEvent, TableSettings, Tournament, decide,
 };
-use razz_dealer::fairness::{DeckSecret, SaltsKey};
-use razz_dealer::ledger::{self, Transfer, TransferKind};
-use razz_dealer::record::{ChainedRecord, HandRecord, HandStart, Origin, Stream, TableRecord, Tip, WalletRecord};
-use razz_dealer::store::{Act, Commit, Deal, End, Epoch, NewTransfer, RequestKey, SealedDeck, TableChange};
+use razz_dealer::internal::fairness::{DeckSecret, SaltsKey};
+use razz_dealer::internal::ledger::{self, Transfer, TransferKind};
+use razz_dealer::internal::record::{
+    ChainedRecord, HandRecord, HandStart, Origin, Stream, TableRecord, Tip, WalletRecord,
+};
+use razz_dealer::internal::store::{Act, Commit, Deal, End, Epoch, NewTransfer, RequestKey, SealedDeck, TableChange};
 use support::forger::{self, ForgedHand, HAND};
 use support::test_dealer::{chips, player, seat};
 

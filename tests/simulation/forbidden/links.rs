@@ -1,9 +1,9 @@
 //! Tests that a replay rejects a well-formed record that does not follow from the records before it.
 
-use razz_dealer::engine::{Chips, Currency, Stops, TableEvent};
-use razz_dealer::ledger::{TableId, Transfer, TransferKind};
-use razz_dealer::record::{ChainedRecord, Hash, Origin, Seq, Stream, TableRecord, Tip, WalletRecord};
-use razz_dealer::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
+use razz_dealer::internal::engine::{Chips, Currency, Stops, TableEvent};
+use razz_dealer::internal::ledger::{TableId, Transfer, TransferKind};
+use razz_dealer::internal::record::{ChainedRecord, Hash, Origin, Seq, Stream, TableRecord, Tip, WalletRecord};
+use razz_dealer::internal::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
 use support::forger::{HAND, chain_records};
 use support::test_dealer::{chips, player};
 

@@ -1,8 +1,8 @@
 //! Tests that a dealer refuses a player's request for something that only the platform may do.
 
-use razz_dealer::dealer::{DealerError, RequestContext};
-use razz_dealer::engine::TableCommand::{self, AddChips, LeaveAfterPlay, LeaveSeat, SetSittingOut};
-use razz_dealer::engine::{Chips, Rejection, Stops};
+use razz_dealer::internal::dealer::{DealerError, RequestContext};
+use razz_dealer::internal::engine::TableCommand::{self, AddChips, LeaveAfterPlay, LeaveSeat, SetSittingOut};
+use razz_dealer::internal::engine::{Chips, Rejection, Stops};
 
 use super::house::{PLATFORM, tournament_settings};
 use crate::clock::room::{ONE_DEALER, Room, TABLE, TWO_PLAYERS, player, settings};

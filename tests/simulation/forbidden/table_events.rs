@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::LeaveCause::{Asked, Closed, Idle};
-use razz_dealer::engine::TableEvent::{
+use razz_dealer::internal::engine::LeaveCause::{Asked, Closed, Idle};
+use razz_dealer::internal::engine::TableEvent::{
     self, ChipsAdded, ClosesAfterHand, RanOutOfChips, SeatLeft, SeatTaken, SettingsChanged, TableCreated,
 };
-use razz_dealer::engine::{Currency, Event, Hand, Micros, Rejection, Stops, Table, TableSettings, Tournament};
+use razz_dealer::internal::engine::{
+    Currency, Event, Hand, Micros, Rejection, Stops, Table, TableSettings, Tournament,
+};
 use support::test_dealer::{player, seat};
 
 use super::house::{

@@ -1,7 +1,7 @@
 //! Tests that an audit reports the table records and deals that a replay accepts, but that the table's rules forbid.
 
-use razz_dealer::engine::LeaveCause::{Asked, Idle};
-use razz_dealer::engine::TableEvent::{
+use razz_dealer::internal::engine::LeaveCause::{Asked, Idle};
+use razz_dealer::internal::engine::TableEvent::{
     ClosesAfterHand, LeavesAfterHand, LeavesAfterPlay, RanOutOfChips, Removed, TableClosed,
 };
 use support::test_dealer::{chips, seat};

@@ -1,12 +1,12 @@
 //! Tests the messages of `verify` for signed hands that break a rule. An audit never reaches several of these checks,
 //! because its replay rejects the record first.
 
-use razz_dealer::engine::Event::{
+use razz_dealer::internal::engine::Event::{
     self, CardDealt, CommonCardDealt, CutMade, DeckCut, HandVoided, ShowOffered, TimeBankUsed,
 };
-use razz_dealer::engine::{Cut, Positions, Stakes, TimeUsed, Viewer};
-use razz_dealer::fairness::{pledge_of, positions_of};
-use razz_dealer::record::HandRecord;
+use razz_dealer::internal::engine::{Cut, Positions, Stakes, TimeUsed, Viewer};
+use razz_dealer::internal::fairness::{pledge_of, positions_of};
+use razz_dealer::internal::record::HandRecord;
 use support::command::{Process, command_for};
 use support::forger::{self, ForgedHand, HAND};
 use support::test_dealer::{chips, seat};

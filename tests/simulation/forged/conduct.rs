@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Event, Micros, Stops, TableEvent, TableSettings};
-use razz_dealer::record::{HandRecord, Origin, Stream, TableRecord, WalletRecord};
+use razz_dealer::internal::engine::{Event, Micros, Stops, TableEvent, TableSettings};
+use razz_dealer::internal::record::{HandRecord, Origin, Stream, TableRecord, WalletRecord};
 
 use self::Tampering::{Actor, Hand, Settings, Table, Wallet};
 use super::{Forgery, Original};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Event, Opening, Pledge, Positions};
-use razz_dealer::ledger::TableId;
-use razz_dealer::record::{HandRecord, Stream};
+use razz_dealer::internal::engine::{Event, Opening, Pledge, Positions};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::record::{HandRecord, Stream};
 
 use super::Forgery;
 use super::history::{BOTH_CUT, ONE_CUT, VOIDED};

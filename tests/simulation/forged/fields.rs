@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, Kind, ReflectMessage, Value};
-use razz_dealer::record::{FORMAT, HandRecord, Stream, TableRecord, WalletRecord};
+use razz_dealer::internal::record::{FORMAT, HandRecord, Stream, TableRecord, WalletRecord};
 
 use super::{Forgery, Original};
 

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks, RequestContext, TableRequest};
-use razz_dealer::engine::Action::{self, Bet, Call, Complete, Raise};
-use razz_dealer::engine::TableCommand::{
+use razz_dealer::internal::dealer::{Dealer, Decks, RequestContext, TableRequest};
+use razz_dealer::internal::engine::Action::{self, Bet, Call, Complete, Raise};
+use razz_dealer::internal::engine::TableCommand::{
     AddChips, ChangeSettings, CloseAfterHand, CollectRake, LeaveAfterPlay, LeaveSeat, OpenDeck, SetCardKey,
     SetConnected, SetSittingOut, TakeSeatSittingOut,
 };
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Currency, Level, Micros, PlayerName, Rake, Stakes, Street, TableSettings, Tournament, Viewer,
 };
-use razz_dealer::fairness::{CardSecret, SealingKey};
-use razz_dealer::ledger::TableId;
-use razz_dealer::world::World;
+use razz_dealer::internal::fairness::{CardSecret, SealingKey};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::world::World;
 
 use crate::clock::cut::with_cuts;
 use crate::clock::room::{NO_PLAYERS, ONE_DEALER, Room, TABLE, chips, player, settings};

@@ -1,8 +1,8 @@
 //! Audits each forgery both in full and incrementally, from the baselines just before the forged record. The tests
 //! therefore fail if the baselines lack state that a check needs.
 
-use razz_dealer::audit::{Baselines, Extent, Report, Scope, Witness, check_since};
-use razz_dealer::evidence::{Leaf, Subject};
+use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, Witness, check_since};
+use razz_dealer::internal::evidence::{Leaf, Subject};
 
 use super::Forgery;
 use crate::memory::AuditedLog;

@@ -12,11 +12,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::audit::Baselines;
-use razz_dealer::fairness::Root;
+use razz_dealer::internal::audit::Baselines;
+use razz_dealer::internal::fairness::Root;
+use razz_dealer::internal::record::{ChainedRecord, Hash, Micros, Stream, Tip, WalletRecord};
+use razz_dealer::internal::store::{RequestKey, StoredRecord};
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{ChainedRecord, Hash, Micros, Stream, Tip, WalletRecord};
-use razz_dealer::store::{RequestKey, StoredRecord};
 use support::{forger, verifiers};
 
 use crate::memory::MemoryStore;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use razz_dealer::evidence::{Frontier, Head, Subject, Subtree};
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::store::{
+use razz_dealer::internal::evidence::{Frontier, Head, Subject, Subtree};
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::store::{
     HandColumns, HeadUpdate, KnownLeaf, LinkedRecord, LogAudit, LogStore, SealedDeck, StoreError, StoredLeaf,
     StoredLog, TableColumns, Total,
 };

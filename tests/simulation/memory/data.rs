@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use razz_dealer::engine::{Chips, Currency, Event, Occupant, PerSeat, PlayerId, TableChips, TableEvent};
-use razz_dealer::evidence::Subject;
-use razz_dealer::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind};
-use razz_dealer::record::{ChainedRecord, HandRecord, Hash, Micros, Stream, TableRecord, Tip};
-use razz_dealer::store::{
+use razz_dealer::internal::engine::{Chips, Currency, Event, Occupant, PerSeat, PlayerId, TableChips, TableEvent};
+use razz_dealer::internal::evidence::Subject;
+use razz_dealer::internal::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind};
+use razz_dealer::internal::record::{ChainedRecord, HandRecord, Hash, Micros, Stream, TableRecord, Tip};
+use razz_dealer::internal::store::{
     Act, Commit, Deal, End, Epoch, LatestHand, NewTransfer, RequestKey, SealedDeck, StoreError, StoredRecord,
     StoredTransfer, TableChange, Total,
 };

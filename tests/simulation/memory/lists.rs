@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
-use razz_dealer::engine::{Chips, PlayerId};
-use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::record::{Micros, Tip};
-use razz_dealer::store::{
+use razz_dealer::internal::engine::{Chips, PlayerId};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::record::{Micros, Tip};
+use razz_dealer::internal::store::{
     HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransferScope,
 };
 

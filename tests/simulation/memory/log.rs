@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::evidence::{Head, Leaf, Subject, Subtree, TreeHash};
-use razz_dealer::record::Hash;
-use razz_dealer::store::HeadUpdate;
+use razz_dealer::internal::evidence::{Head, Leaf, Subject, Subtree, TreeHash};
+use razz_dealer::internal::record::Hash;
+use razz_dealer::internal::store::HeadUpdate;
 
 /// The rows that `advance` writes.
 #[derive(Clone, Default)]

@@ -12,10 +12,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use razz_dealer::engine::PlayerId;
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::record::{ChainedRecord, Micros, Seq, Tip};
-use razz_dealer::store::{
+use razz_dealer::internal::engine::PlayerId;
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::record::{ChainedRecord, Micros, Seq, Tip};
+use razz_dealer::internal::store::{
     CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts,
     Position, Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer,
     StoredWallet, TransferQuery,
@@ -167,7 +167,7 @@ impl Store for MemoryStore {
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         let data = self.data();
-        let same = |stored: &&razz_dealer::store::StoredRecord| stored.request.as_ref() == Some(key);
+        let same = |stored: &&razz_dealer::internal::store::StoredRecord| stored.request.as_ref() == Some(key);
         let records = data.tables.get(&table).map(|table| &table.records);
         Ok(records.and_then(|records| records.iter().find(same)).map(|stored| stored.record.clone()))
     }

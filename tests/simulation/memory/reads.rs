@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-use razz_dealer::engine::Currency;
-use razz_dealer::ledger::{HandId, Seq, TableId};
-use razz_dealer::store::{
+use razz_dealer::internal::engine::Currency;
+use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::store::{
     AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, HandWithRecords, Orphan, Row, SealedDeck,
     StoreError, StoredDeck, StoredRecord, StoredWallet, Total,
 };
@@ -33,7 +33,7 @@ impl AuditReads for MemoryStore {
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
         let data = self.data();
         let rows = data.wallets.iter().filter(|(player, _)| Some(player.as_str()) > after);
-        let row = |(player, wallet): (&razz_dealer::engine::PlayerId, &super::data::WalletRow)| Row {
+        let row = |(player, wallet): (&razz_dealer::internal::engine::PlayerId, &super::data::WalletRow)| Row {
             key: player.to_string(),
             row: Ok(StoredWallet { player: player.clone(), tip: wallet.tip, balance: wallet.balance }),
         };

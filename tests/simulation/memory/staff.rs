@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
-use razz_dealer::engine::{ClockHold, Micros, PlayerId, TournamentClock, TournamentKey};
-use razz_dealer::store::staff::{PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore};
-use razz_dealer::store::suspension::{SuspensionCheck, SuspensionVerdict};
-use razz_dealer::store::tournaments::{ClockChange, ClockStore, StoredClock};
-use razz_dealer::store::{Commit, Epoch, NewTransfer, StoreError};
+use razz_dealer::internal::engine::{ClockHold, Micros, PlayerId, TournamentClock, TournamentKey};
+use razz_dealer::internal::store::staff::{
+    PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore,
+};
+use razz_dealer::internal::store::suspension::{SuspensionCheck, SuspensionVerdict};
+use razz_dealer::internal::store::tournaments::{ClockChange, ClockStore, StoredClock};
+use razz_dealer::internal::store::{Commit, Epoch, NewTransfer, StoreError};
 
 use super::{Data, MemoryStore, page};
 use crate::scheduler::SimulatedStore;

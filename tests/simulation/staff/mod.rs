@@ -10,16 +10,16 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, DealerError, RequestContext, TableRequest};
-use razz_dealer::engine::{
+use razz_dealer::internal::dealer::{Dealer, DealerError, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{
     Currency, Micros, PlayerId, Stops, TableCommand, TableEvent, TableSettings, TableState, TournamentClock, Viewer,
 };
-use razz_dealer::lab::players::Dice;
-use razz_dealer::ledger::TableId;
-use razz_dealer::record::TableRecord;
-use razz_dealer::store::StoreError;
-use razz_dealer::store::staff::StaffKind::{self, Freeze, Pause, Reinstate, Resume, Suspend};
-use razz_dealer::store::staff::{SHARED_CASE, StaffRecord, StaffRequest};
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::record::TableRecord;
+use razz_dealer::internal::store::StoreError;
+use razz_dealer::internal::store::staff::StaffKind::{self, Freeze, Pause, Reinstate, Resume, Suspend};
+use razz_dealer::internal::store::staff::{SHARED_CASE, StaffRecord, StaffRequest};
 
 use crate::caller::context;
 use crate::fleet::{Fleet, is_retryable};

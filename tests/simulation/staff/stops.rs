@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use razz_dealer::engine::{ClockHold, Micros, TableEvent};
-use razz_dealer::record::TableRecord;
-use razz_dealer::store::staff::SHARED_CASE;
-use razz_dealer::store::staff::StaffKind::{self, Pause, Reopen, Resume, Stop};
+use razz_dealer::internal::engine::{ClockHold, Micros, TableEvent};
+use razz_dealer::internal::record::TableRecord;
+use razz_dealer::internal::store::staff::SHARED_CASE;
+use razz_dealer::internal::store::staff::StaffKind::{self, Pause, Reopen, Resume, Stop};
 
 use super::{CASH, RUNS, StaffSimulation, TOURNAMENT};
 

@@ -1,9 +1,9 @@
 //! Tests that the response to a command reveals nothing that a guest list or a spectator delay hides, whatever the
 //! dealer has cached.
 
-use razz_dealer::dealer::{Dealer, RequestContext, TableRequest};
-use razz_dealer::engine::{Action, TableCommand, TableSettings, Viewer};
-use razz_dealer::ledger::HandId;
+use razz_dealer::internal::dealer::{Dealer, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{Action, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::ledger::HandId;
 use support::test_dealer::{act, chips, context, player, viewer};
 
 use super::game::{DELAY, DELAY_ADDED, DELAY_REMOVED, Game, LEAVER, NO_DELAY, OUTSIDER, SITTING_OUT, SPECTATOR};

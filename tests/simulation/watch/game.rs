@@ -3,8 +3,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use razz_dealer::dealer::{HandResponse, TableCursor, TableRequest, TableResponse};
-use razz_dealer::engine::{Action, Micros, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::dealer::{HandResponse, TableCursor, TableRequest, TableResponse};
+use razz_dealer::internal::engine::{Action, Micros, TableCommand, TableSettings, Viewer};
 use support::test_dealer::{HOUR_MS, seat, viewer};
 use tokio::time::{advance, sleep};
 

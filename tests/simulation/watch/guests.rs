@@ -1,8 +1,8 @@
 //! Tests who can watch and read a private table, as players gain and lose access to it.
 
-use razz_dealer::dealer::TableCursor;
-use razz_dealer::engine::{Action, TableCommand};
-use razz_dealer::store::LobbyFilter;
+use razz_dealer::internal::dealer::TableCursor;
+use razz_dealer::internal::engine::{Action, TableCommand};
+use razz_dealer::internal::store::LobbyFilter;
 use support::test_dealer::{player, viewer};
 
 use super::game::{

@@ -1,7 +1,7 @@
 //! Tests what each kind of viewer can read in unary calls, with and without a spectator delay (promise 3).
 
-use razz_dealer::dealer::{Dealer, DealerError};
-use razz_dealer::engine::{Micros, TableCommand, Viewer};
+use razz_dealer::internal::dealer::{Dealer, DealerError};
+use razz_dealer::internal::engine::{Micros, TableCommand, Viewer};
 use support::test_dealer::{chips, context, player, seat, viewer};
 
 use super::game::{

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
-use razz_dealer::dealer::{Dealer, DealerError, HandResponse, TableCursor, TableResponse};
-use razz_dealer::engine::{Micros, Viewer};
-use razz_dealer::history::{GameEvent, GameEventKind, KnownCards};
-use razz_dealer::ledger::HandId;
+use razz_dealer::internal::dealer::{Dealer, DealerError, HandResponse, TableCursor, TableResponse};
+use razz_dealer::internal::engine::{Micros, Viewer};
+use razz_dealer::internal::history::{GameEvent, GameEventKind, KnownCards};
+use razz_dealer::internal::ledger::HandId;
 
 use super::game::{Game, Step};
 use crate::clock::room::TABLE;

@@ -1,8 +1,8 @@
 //! Tests who receives which event, and when: each kind of viewer, for each way to join, with and without a spectator
 //! delay (promise 3).
 
-use razz_dealer::engine::{Action, TableCommand};
-use razz_dealer::history::GameEventKind;
+use razz_dealer::internal::engine::{Action, TableCommand};
+use razz_dealer::internal::history::GameEventKind;
 use support::test_dealer::{context, player, viewer};
 
 use super::game::{

@@ -6,16 +6,16 @@ mod sql;
 
 use std::collections::BTreeMap;
 
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Command, Currency, DeckOrigin, Event, PlayerId, RecordedDeck, Table, TableCommand, TableEvent,
 };
-use razz_dealer::evidence::{Frontier, Head, Leaf, Subject};
-use razz_dealer::fairness::{DeckSecret, HandRef, SaltedDeck, Seed, seal};
-use razz_dealer::ledger::{HandId, PlayerResult, TableId, Transfer, TransferKind, results, transfer_of};
-use razz_dealer::record::{
+use razz_dealer::internal::evidence::{Frontier, Head, Leaf, Subject};
+use razz_dealer::internal::fairness::{DeckSecret, HandRef, SaltedDeck, Seed, seal};
+use razz_dealer::internal::ledger::{HandId, PlayerResult, TableId, Transfer, TransferKind, results, transfer_of};
+use razz_dealer::internal::record::{
     ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Stream, TableRecord, Tip, WalletRecord,
 };
-use razz_dealer::replay::PlayedWallet;
+use razz_dealer::internal::replay::PlayedWallet;
 
 pub use sql::Dialect;
 

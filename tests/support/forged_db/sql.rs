@@ -1,7 +1,7 @@
 //! Generates the SQL with which a database's owner could replace all of its rows. Triggers must be disabled first.
 
-use razz_dealer::engine::Seat;
-use razz_dealer::record::{ChainedRecord, Micros, Origin};
+use razz_dealer::internal::engine::Seat;
+use razz_dealer::internal::record::{ChainedRecord, Micros, Origin};
 
 use super::{ForgedDb, HandRows};
 use crate::test_dealer::{HOUR_MS, sealing_key};

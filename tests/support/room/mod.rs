@@ -10,8 +10,8 @@ use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
 
 pub use newcomer::{Newcomer, NewcomerStrategy};
-use razz_dealer::engine::{Event, Hand};
-use razz_dealer::lab::strategy::{Cheat, Style, Turn};
+use razz_dealer::internal::engine::{Event, Hand};
+use razz_dealer::internal::lab::strategy::{Cheat, Style, Turn};
 use session::{SeatedPlayer, Session};
 
 /// The number of hands in a session, during which a table keeps the same players.

@@ -5,7 +5,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::session::{SHORT_STACK, SeatedPlayer, Session};
 use super::{Cheat, Style};
-use razz_dealer::engine::{Chips, Event, Hand};
+use razz_dealer::internal::engine::{Chips, Event, Hand};
 
 /// A newcomer leaves a table after this many hands, even if they still have chips.
 const MAX_HANDS: usize = 120;

@@ -7,7 +7,7 @@ use rand::RngExt;
 use rand::seq::SliceRandom;
 
 use super::{Cheat, Style, Turn, player_id};
-use razz_dealer::engine::{
+use razz_dealer::internal::engine::{
     Action, Card, CardSet, Chips, Command, Currency, DealtIn, Deck, DeckOrigin, Event, Hand, Opening, PlayerId, Preset,
     RULES_REVISION, Rake, RecordedDeck, Seat, Settings, Stakes, decide,
 };

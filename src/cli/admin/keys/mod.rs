@@ -67,7 +67,6 @@ pub enum Keys {
 
 /// The subcommands of `keys rotate`.
 #[derive(Clone, Debug, clap::Subcommand)]
-#[doc(hidden)]
 pub enum Rotate {
     /// Replace the key that encrypts decks, and re-encrypt the stored decks.
     Deck(rotate_deck::RotateDeckArgs),

@@ -1,7 +1,7 @@
 //! Tests that lists and exports cover one currency, unless the caller requests all currencies.
 
-use razz_dealer::client::Client;
-use razz_dealer::history::csv::HEADER;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::history::csv::HEADER;
 use razz_dealer::pb;
 use support::command::run;
 use support::errors::assert_error;

@@ -3,7 +3,7 @@
 mod lists;
 mod sums;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use support::requests::{create, deal, deposit, settings, take_seat, void};
 

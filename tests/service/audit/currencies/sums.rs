@@ -1,6 +1,6 @@
 //! Tests that `reconcile` totals each currency separately, and detects chips that have moved between currencies.
 
-use razz_dealer::store::Total;
+use razz_dealer::internal::store::Total;
 use serde_json::{Value, json};
 use support::command::run;
 use support::database::{self, Database, tamper};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use razz_dealer::evidence::Checkpoint;
+use razz_dealer::internal::evidence::Checkpoint;
 use support::command::{RunOutput, run};
 use support::forged_db::{Operation, Step};
 use support::model::player;

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::world::World;
 use support::command::run;
 use support::forged_db::{Operation, Step};
 use support::model::player;

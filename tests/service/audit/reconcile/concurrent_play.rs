@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::audit::{Baselines, Extent, reconcile};
-use razz_dealer::engine::TableCommand;
-use razz_dealer::store::Store;
-use razz_dealer::tlog::Log;
+use razz_dealer::internal::audit::{Baselines, Extent, reconcile};
+use razz_dealer::internal::engine::TableCommand;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::tlog::Log;
 use support::model::{Model, chips};
 use support::on_both_stores;
 use support::test_dealer::TestDb;

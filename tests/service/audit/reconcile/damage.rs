@@ -1,8 +1,8 @@
 //! Damages an SQLite file in one place at a time, bypassing its triggers and constraints. The audit must report that
 //! damage and nothing else.
 
-use razz_dealer::audit::Scope;
-use razz_dealer::engine::{TableCommand, TableSettings};
+use razz_dealer::internal::audit::Scope;
+use razz_dealer::internal::engine::{TableCommand, TableSettings};
 use support::forged_db::{Operation, Step};
 use support::model::settings;
 

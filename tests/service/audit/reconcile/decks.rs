@@ -1,9 +1,9 @@
 //! Tests that an audit decrypts and checks each deck if it has the keys. Without them, it cannot detect a corrupt deck.
 
-use razz_dealer::audit::{Baselines, Extent, Scope, check, check_since};
-use razz_dealer::fairness::{DeckSecret, SaltsKey, SealingKey, Seed, seal};
-use razz_dealer::ledger::HandId;
-use razz_dealer::record::Micros;
+use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since};
+use razz_dealer::internal::fairness::{DeckSecret, SaltsKey, SealingKey, Seed, seal};
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::record::Micros;
 use support::forged_db::{Operation, table_id};
 use support::model::Model;
 use support::test_dealer::{TestDb, sealing_key};

@@ -3,9 +3,9 @@
 
 use std::fs;
 
-use razz_dealer::audit::{AuditResult, Baselines, Extent};
-use razz_dealer::record::Micros;
-use razz_dealer::world::World;
+use razz_dealer::internal::audit::{AuditResult, Baselines, Extent};
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::world::World;
 use serde_json::Value;
 use support::command::{RunOutput, run};
 use support::forged_db::{ForgedDb, Operation, Step};

@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use razz_dealer::audit::{Scope, check};
-use razz_dealer::engine::{DeckOrigin, Event, Opening, TableEvent};
-use razz_dealer::record::{
+use razz_dealer::internal::audit::{Scope, check};
+use razz_dealer::internal::engine::{DeckOrigin, Event, Opening, TableEvent};
+use razz_dealer::internal::record::{
     ChainedRecord, HandRecord, HandStart, Hash, OpenDeck, Seq, Stream, TableRecord, Tip, WalletRecord,
 };
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{AuditReads, Store, TransferQuery, TransferScope};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{AuditReads, Store, TransferQuery, TransferScope};
 use support::command::run;
 use support::database::tamper;
 use support::model::{chips, player, seat};

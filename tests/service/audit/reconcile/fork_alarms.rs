@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use razz_dealer::evidence::{Checkpoint, Head};
+use razz_dealer::internal::evidence::{Checkpoint, Head};
 use razz_dealer::pb;
 use support::command::{RunOutput, ServeProcess, run};
 use support::database::{Cluster, url};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{AuditResult, Baselines, Extent, Report, Scope, check_since};
-use razz_dealer::ledger::{Seq, Transfer, TransferKind};
-use razz_dealer::store::Store;
-use razz_dealer::tlog::Log;
+use razz_dealer::internal::audit::{AuditResult, Baselines, Extent, Report, Scope, check_since};
+use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::tlog::Log;
 use support::database::{Cluster, run};
 use support::fleet::Fleet;
 use support::forged_db::{Operation, Step, table_id};

@@ -3,8 +3,8 @@
 
 mod tree;
 
-use razz_dealer::audit::{Report, Scope, check};
-use razz_dealer::engine::TableCommand;
+use razz_dealer::internal::audit::{Report, Scope, check};
+use razz_dealer::internal::engine::TableCommand;
 use support::forged_db::{Operation, Step, table_id};
 use support::model::{chips, player, seat};
 

@@ -4,9 +4,9 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use razz_dealer::fairness::{DeckSecret, Seed, seal};
-use razz_dealer::ledger::HandId;
-use razz_dealer::record::{Hash, Micros};
+use razz_dealer::internal::fairness::{DeckSecret, Seed, seal};
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::record::{Hash, Micros};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use support::command::{RunOutput, ServeProcess, command, run};

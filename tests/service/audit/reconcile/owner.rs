@@ -3,15 +3,15 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use razz_dealer::audit::{Baselines, Extent, Report, Scope, check};
-use razz_dealer::engine::TableCommand;
-use razz_dealer::evidence::Signer;
-use razz_dealer::record::Micros;
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::PostgresStore;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::tlog::Log;
-use razz_dealer::world::World;
+use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, check};
+use razz_dealer::internal::engine::TableCommand;
+use razz_dealer::internal::evidence::Signer;
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::PostgresStore;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::tlog::Log;
+use razz_dealer::internal::world::World;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteSynchronous};
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::database::{Database, url};

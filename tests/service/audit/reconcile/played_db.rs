@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use razz_dealer::audit::{AuditResult, Finding, reconcile};
-use razz_dealer::engine::TableCommand;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::audit::{AuditResult, Finding, reconcile};
+use razz_dealer::internal::engine::TableCommand;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::database::tamper;
 use support::model::{Model, chips};
 use tempfile::TempDir;

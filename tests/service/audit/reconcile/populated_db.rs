@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{AuditResult, Baselines, Extent, reconcile};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::audit::{AuditResult, Baselines, Extent, reconcile};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::database::{Database, url};
 use support::forged_db::Dialect;

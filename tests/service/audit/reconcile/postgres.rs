@@ -1,8 +1,8 @@
 //! Damages a Postgres database as its superuser, with triggers disabled. The audit logic is the same as for SQLite, but
 //! it reads through different queries.
 
-use razz_dealer::audit::{Baselines, Extent, Scope, check, check_since, reconcile};
-use razz_dealer::store::{Store, StoreError};
+use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since, reconcile};
+use razz_dealer::internal::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Database, run, url};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use razz_dealer::audit::reconcile;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::audit::reconcile;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::relay::{Relay, host_and_port};
 

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use razz_dealer::evidence::Checkpoint;
+use razz_dealer::internal::evidence::Checkpoint;
 use sha2::{Digest, Sha256};
 use support::command::{Process, RunOutput, command_for, program, run};
 use support::forged_db::{ForgedDb, Operation};
@@ -66,7 +66,7 @@ impl AuditedDb {
         let kinds = ["razz_audit_state", "finding", "table", "wallet", "staff"].map(|kind| format!("{{\"{kind}\":"));
         let is_released = |line: &&str| kinds.iter().any(|kind| line.starts_with(kind));
         let body: String = whole.split_inclusive('\n').filter(is_released).collect();
-        let sum = razz_dealer::record::Hash(Sha256::digest(&body).into());
+        let sum = razz_dealer::internal::record::Hash(Sha256::digest(&body).into());
         fs::write(&self.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
     }
 }
@@ -265,7 +265,7 @@ async fn unusable_state_file_is_rejected_and_left_unchanged() {
 
     // A file from another version of the checks needs a full check.
     let other_version = body.replace("\"checks\":", "\"checks\":10").replace("\"stacks\"", "\"other\"");
-    let sum = razz_dealer::record::Hash(Sha256::digest(&other_version).into());
+    let sum = razz_dealer::internal::record::Hash(Sha256::digest(&other_version).into());
     fs::write(&audited.state, format!("{other_version}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
     assert_exit(&audited.check(&[]), 2, &["of the checks", "add --full"]);
     assert_exit(&audited.check(&["--full"]), 0, &["only grew, from 17 to 21"]);

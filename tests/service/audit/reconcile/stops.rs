@@ -1,6 +1,6 @@
 //! Tests the warning about hands that were dealt while play was stopped.
 
-use razz_dealer::audit::Scope;
+use razz_dealer::internal::audit::Scope;
 use support::forged_db::{Operation, Step};
 
 use super::owner::{DbOwner, FIXED_START, history, step};

@@ -1,6 +1,6 @@
 //! Tests that `reconcile --verifier-key` verifies the checkpoint that is stored in the database.
 
-use razz_dealer::evidence::{Checkpoint, Signer};
+use razz_dealer::internal::evidence::{Checkpoint, Signer};
 use support::command::run;
 
 use super::command_and_rpc::assert_exit;

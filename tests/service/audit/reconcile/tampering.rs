@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use razz_dealer::audit::{Baselines, Extent, Report, Scope, Witness};
-use razz_dealer::engine::TableCommand;
-use razz_dealer::evidence::{Checkpoint, Leaf};
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, Witness};
+use razz_dealer::internal::engine::TableCommand;
+use razz_dealer::internal::evidence::{Checkpoint, Leaf};
+use razz_dealer::internal::lab::players::Dice;
 use support::forged_db::{ForgedDb, Operation, Step};
 use support::model::{chips, player};
 

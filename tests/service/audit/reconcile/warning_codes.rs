@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::{audit, pb};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::{audit, pb};
 use serde_json::{Value, json};
 use support::command::{RunOutput, ServeProcess, run};
 use support::forged_db::{ForgedDb, Operation, Step};

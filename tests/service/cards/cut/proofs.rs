@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use razz_dealer::engine::Card;
-use razz_dealer::fairness::CardSecret;
+use razz_dealer::internal::engine::Card;
+use razz_dealer::internal::fairness::CardSecret;
 use razz_dealer::pb;
 use support::requests::{TABLE, card_proofs, player, set_card_key, void};
 use support::secret_search::{Secrets, hex};

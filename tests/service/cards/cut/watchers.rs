@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use prost_types::Duration;
-use razz_dealer::dealer::{DealerError, TableRequest};
-use razz_dealer::engine::{PlayerId, Viewer};
-use razz_dealer::ledger::HandId;
+use razz_dealer::internal::dealer::{DealerError, TableRequest};
+use razz_dealer::internal::engine::{PlayerId, Viewer};
+use razz_dealer::internal::ledger::HandId;
 use razz_dealer::pb;
 use support::faults::{Fault, FaultyStore};
 use support::requests::{TABLE, player, void};

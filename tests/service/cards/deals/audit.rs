@@ -1,9 +1,9 @@
 //! Tests that when an auditor opens a deck, their name, the time and the reason are recorded before the deck is shown.
 
-use razz_dealer::dealer::{DealerError, OpenedHand, RequestContext, TableRequest};
-use razz_dealer::engine::{Rejection, TableEvent};
-use razz_dealer::fairness::{DeckSecret, Seed, seal};
-use razz_dealer::store::SealedDeck;
+use razz_dealer::internal::dealer::{DealerError, OpenedHand, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{Rejection, TableEvent};
+use razz_dealer::internal::fairness::{DeckSecret, Seed, seal};
+use razz_dealer::internal::store::SealedDeck;
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, context, context_with_id, sealing_key, settings};
 
@@ -56,7 +56,7 @@ async fn opening_deck_requires_finished_hand_and_is_recorded(db: &TestDb) {
     open_deck(&dealer, 1, context()).await.expect("an earlier hand");
     assert_eq!(expect_open_rejected(&dealer, 3).await, Rejection::HandUnknown { hand: 3, latest: 2 });
 
-    razz_dealer::audit::verify_table(&*dealer.store, TABLE).await.expect("whole");
+    razz_dealer::internal::audit::verify_table(&*dealer.store, TABLE).await.expect("whole");
     dealer.close().await;
 }
 

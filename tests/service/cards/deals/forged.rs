@@ -1,10 +1,10 @@
 //! Tests that the dealer fails with a clear error if a record or deck was tampered with in the database. The
 //! `reconcile` tests cover what an audit finds.
 
-use razz_dealer::dealer::{DealerError, TableRequest};
-use razz_dealer::fairness::{DeckSecret, SealingKeys, Seed};
-use razz_dealer::ledger::HandId;
-use razz_dealer::store::SealedDeck;
+use razz_dealer::internal::dealer::{DealerError, TableRequest};
+use razz_dealer::internal::fairness::{DeckSecret, SealingKeys, Seed};
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::store::SealedDeck;
 use support::database::tamper;
 use support::on_both_stores;
 use support::test_dealer::{TestDb, TestDealer, sealing_key, settings, viewer};
@@ -27,7 +27,8 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
 
     // An encrypted deck begins with one byte for its layout, and 16 for the ID of its key.
     let other_seed = DeckSecret::Seed(Seed::new([7; 32]));
-    let sealed_with = |byte: u8| razz_dealer::fairness::seal(&sealing_key(byte), [3; 24], hand.0, 2, &other_seed);
+    let sealed_with =
+        |byte: u8| razz_dealer::internal::fairness::seal(&sealing_key(byte), [3; 24], hand.0, 2, &other_seed);
     let mut flipped_bit = own.sealed.clone();
     flipped_bit[60] ^= 1;
     let mut other_key_id = own.sealed.clone();

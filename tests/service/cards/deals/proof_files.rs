@@ -4,8 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use razz_dealer::client::Client;
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::command::{OutputWithTimeout, ServeProcess, run};
 use support::requests::{TABLE, UNKNOWN_ID, act, create, deal, deposit, open_deck, player, settings, take_seat};

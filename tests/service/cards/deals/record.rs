@@ -4,14 +4,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::audit::verify_table;
-use razz_dealer::dealer::{Decks, HandResponse, TableRequest};
-use razz_dealer::engine::{
+use razz_dealer::internal::audit::verify_table;
+use razz_dealer::internal::dealer::{Decks, HandResponse, TableRequest};
+use razz_dealer::internal::engine::{
     Event, HouseRules, MuckedHands, PlayerId, Preset, Settings, ShowdownStatus, TableCommand, Viewer,
 };
-use razz_dealer::fairness::{HandRef, OpenedDeck, OpenedFrom, Root, Seed, order};
-use razz_dealer::record::{HandRecord, OpenDeck};
-use razz_dealer::replay::HandCards;
+use razz_dealer::internal::fairness::{HandRef, OpenedDeck, OpenedFrom, Root, Seed, order};
+use razz_dealer::internal::record::{HandRecord, OpenDeck};
+use razz_dealer::internal::replay::HandCards;
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, sealing_key, settings, viewer, with_mucked};
 
@@ -156,7 +156,7 @@ async fn open_decks_setting_publishes_deck_at_settlement(db: &TestDb) {
 
     // A scripted deck has no seed, so its script is published.
     let store = db.store().await;
-    let script = Arc::new(|_, hand| Some(razz_dealer::lab::players::deck(1, hand)));
+    let script = Arc::new(|_, hand| Some(razz_dealer::internal::lab::players::deck(1, hand)));
     let mut dealer = TestDealer::with_store(store, sealing_key(1), Decks::Scripted(script));
     dealer.play_hand().await;
     assert!(matches!(published_decks(&dealer).await.last(), Some((_, OpenDeck::Script { .. }))));

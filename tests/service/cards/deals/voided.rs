@@ -1,8 +1,8 @@
 //! Tests that a retry returns the current state of the hand, and so shows no mucked cards if the hand has since been
 //! voided.
 
-use razz_dealer::dealer::{HandResponse, TableRequest};
-use razz_dealer::engine::{SeatView, ShowdownStatus, Status, Viewer};
+use razz_dealer::internal::dealer::{HandResponse, TableRequest};
+use razz_dealer::internal::engine::{SeatView, ShowdownStatus, Status, Viewer};
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, context, settings};
 

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::fairness::{DeckSecret, SealingKey};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::fairness::{DeckSecret, SealingKey};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::log_diff;
 use support::requests::TABLE;
 use support::secret_search::{hex, unhex};
@@ -35,7 +35,7 @@ pub struct Run {
     /// The numbers of the hands whose records contain the whole deck.
     pub opened: Vec<i32>,
     /// The events of each hand.
-    hands: Vec<Vec<razz_dealer::engine::Event>>,
+    hands: Vec<Vec<razz_dealer::internal::engine::Event>>,
 }
 
 impl Run {
@@ -71,8 +71,9 @@ impl Run {
         let mut events = Vec::new();
         for (number, hand) in (1..).zip(hands) {
             let bytes = hand.records.iter().map(|stored| &stored.record.bytes);
-            let records: Vec<_> =
-                bytes.map(|bytes| razz_dealer::record::HandRecord::decode(bytes).expect("a record")).collect();
+            let records: Vec<_> = bytes
+                .map(|bytes| razz_dealer::internal::record::HandRecord::decode(bytes).expect("a record"))
+                .collect();
             opened.extend(records.iter().any(|record| record.proof.deck.is_some()).then_some(number));
             events.push(records.into_iter().flat_map(|record| record.events).collect());
         }
@@ -82,7 +83,7 @@ impl Run {
             vec![("the sealing key".to_owned(), key.to_vec()), ("the key of the log".to_owned(), LOG_SEED.to_vec())];
         for deck in store.decks(None, u32::MAX).await.expect("decks") {
             let key = SealingKey::new(key);
-            let secret = razz_dealer::fairness::open(&key, deck.hand.0, deck.number, &deck.deck.sealed);
+            let secret = razz_dealer::internal::fairness::open(&key, deck.hand.0, deck.number, &deck.deck.sealed);
             let DeckSecret::Script { salts, .. } = secret.expect("it opens") else { panic!("it is scripted") };
             secrets.push((format!("the salts key of hand {}", deck.number), salts.bytes().to_vec()));
         }

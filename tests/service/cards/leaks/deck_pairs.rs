@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Card, Command, Deck, Event, Hand, Seat, decide};
-use razz_dealer::lab::players::{self, Dice};
+use razz_dealer::internal::engine::{Card, Command, Deck, Event, Hand, Seat, decide};
+use razz_dealer::internal::lab::players::{self, Dice};
 
 use super::compare::Run;
 
@@ -123,7 +123,7 @@ fn seat_that_could_muck(event: &Event) -> Option<Seat> {
 
 /// Returns the command that produces `event` as its first event.
 fn command_for_event(event: &Event) -> Option<Command> {
-    use razz_dealer::engine::Action;
+    use razz_dealer::internal::engine::Action;
     let act = |seat: &Seat, action| Some(Command::Act { seat: *seat, action, to: None });
     match event {
         Event::HandOpened(opening) => Some(Command::Deal(Arc::clone(opening))),

@@ -7,7 +7,7 @@ use std::path::Path;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use prost::Message;
-use razz_dealer::engine::Deck;
+use razz_dealer::internal::engine::Deck;
 use razz_dealer::pb;
 use razz_dealer::pb::log_entry::Kind;
 use serde_json::Value;
@@ -74,7 +74,7 @@ const FILE_LEAKS: [FileLeak; 8] = [
     ),
     (
         "a log line of the service with a card",
-        |deck, _| log_line(" razz_dealer::dealer: dealt ", &deck.order()[50].to_string()),
+        |deck, _| log_line(" razz_dealer::internal::dealer: dealt ", &deck.order()[50].to_string()),
         "log, ",
     ),
     (

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use prost::Message;
-use razz_dealer::client::{Client, view_of};
-use razz_dealer::lab::players::Bots;
+use razz_dealer::internal::client::{Client, view_of};
+use razz_dealer::internal::lab::players::Bots;
 use razz_dealer::pb;
 use support::requests::{self, TABLE, player};
 use support::secret_search::hex;

@@ -1,6 +1,6 @@
 //! Collects the secrets that must not appear in any log or database file.
 
-use razz_dealer::engine::Card;
+use razz_dealer::internal::engine::Card;
 use support::secret_search::{Secrets, hex};
 
 use super::compare::Run;

@@ -4,11 +4,11 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use prost::Message;
-use razz_dealer::evidence::{Leaf, Subject};
+use razz_dealer::internal::evidence::{Leaf, Subject};
+use razz_dealer::internal::record::Hash;
 use razz_dealer::pb;
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::record::{HandRecord, hand_event};
-use razz_dealer::record::Hash;
 use serde_json::Value;
 
 use super::body::Body;

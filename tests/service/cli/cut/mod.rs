@@ -9,8 +9,8 @@ use std::io::Write;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
 
-use razz_dealer::cli::watch::draw::{Scene, draw};
-use razz_dealer::client::{Client, follow, view_of};
+use razz_dealer::internal::cli::watch::draw::{Scene, draw};
+use razz_dealer::internal::client::{Client, follow, view_of};
 use razz_dealer::pb;
 use room::Room;
 use support::command::Process;

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use razz_dealer::client::{Address, Client};
+use razz_dealer::internal::client::{Address, Client};
 use razz_dealer::pb;
 use support::command::{Process, RunOutput, ServeProcess, command};
 use support::requests::{self, TABLE};
@@ -125,7 +125,7 @@ impl Room {
     pub async fn finish_hand(&mut self) {
         let mut hand = self.wait_for_cards().await;
         while let Some(turn) = hand.turn.take() {
-            let fold = requests::act(&hand, turn.seat, razz_dealer::engine::Action::Fold);
+            let fold = requests::act(&hand, turn.seat, razz_dealer::internal::engine::Action::Fold);
             let response =
                 self.client.dealer.act(pb::ActRequest { action: turn.legal_actions[0].action, ..fold }).await;
             hand = response.expect("an action").into_inner().hand.expect("a hand");

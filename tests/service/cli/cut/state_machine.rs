@@ -1,9 +1,9 @@
 //! Table-driven tests of the steps under "A cutting program" in `docs/audit/cut-format.md`.
 
-use razz_dealer::cutter::{Cutter, CutterCall, Effects, StopReason};
-use razz_dealer::engine::{Cut, PlayerId};
-use razz_dealer::fairness::pledge_of;
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::cutter::{Cutter, CutterCall, Effects, StopReason};
+use razz_dealer::internal::engine::{Cut, PlayerId};
+use razz_dealer::internal::fairness::pledge_of;
+use razz_dealer::internal::ledger::TableId;
 use razz_dealer::pb;
 
 /// A sequence of messages, each given as the keywords for [`table_update`] and its expected effects.

@@ -1,7 +1,7 @@
 //! Tests of `report books`, `statement` and `balances`, and of `payments`. The simulation checks real play.
 
-use razz_dealer::dealer::RequestContext;
-use razz_dealer::engine::PlayerId;
+use razz_dealer::internal::dealer::RequestContext;
+use razz_dealer::internal::engine::PlayerId;
 use razz_dealer::pb;
 use support::command::run;
 use support::test_dealer::{TestDb, chips, context};

@@ -2,8 +2,8 @@
 
 use std::process::Stdio;
 
-use razz_dealer::client::reason;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::lines_with_timeout;

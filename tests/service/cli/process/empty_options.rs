@@ -1,7 +1,7 @@
 //! An empty option counts as unset, or stops the start. Scripts often pass on variables that are not set.
 
-use razz_dealer::clap::{self, Args};
-use razz_dealer::config::ServeConfig;
+use razz_dealer::internal::clap::{self, Args};
+use razz_dealer::internal::config::ServeConfig;
 use support::command::{Process, RunOutput, command};
 use support::wait::TIMEOUT;
 

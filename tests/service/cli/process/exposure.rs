@@ -6,7 +6,7 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::Duration;
 
-use razz_dealer::config::DatabaseUrl;
+use razz_dealer::internal::config::DatabaseUrl;
 use support::command::{Process, ServeProcess, command, run};
 use support::wait::TIMEOUT;
 

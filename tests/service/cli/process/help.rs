@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use clap::{CommandFactory, Parser};
-use razz_dealer::cli::Cli;
+use razz_dealer::internal::cli::Cli;
 use support::command::OutputWithTimeout;
 
 use super::{assert_contains, run_expecting};

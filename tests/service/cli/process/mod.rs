@@ -12,7 +12,7 @@ mod systemd;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use razz_dealer::client::{Client, reason};
+use razz_dealer::internal::client::{Client, reason};
 use razz_dealer::pb;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection};

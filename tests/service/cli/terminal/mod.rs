@@ -6,9 +6,9 @@ mod spectator_delay;
 use std::path::Path;
 use std::time::Duration;
 
-use razz_dealer::cli::watch::draw::{Scene, draw};
-use razz_dealer::client::Client;
-use razz_dealer::lab::bots::step::{Step, next_step};
+use razz_dealer::internal::cli::watch::draw::{Scene, draw};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::bots::step::{Step, next_step};
 use razz_dealer::pb::{self, ActionType, HandPlayerStatus, HandStatus};
 use support::command::{Process, ServeProcess, command, run};
 use support::six_max::{NO_DELAY, SixMaxTable};

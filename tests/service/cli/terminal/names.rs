@@ -1,6 +1,6 @@
 //! Tests of display names, currencies and tournament levels in `watch` and `bots`.
 
-use razz_dealer::engine::{Currency, TableSettings};
+use razz_dealer::internal::engine::{Currency, TableSettings};
 use razz_dealer::pb;
 use support::command::{Process, command};
 use support::test_dealer::{TABLE, TestDb, TestDealer, settings};

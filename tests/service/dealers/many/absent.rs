@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::Decks;
-use razz_dealer::engine::{Action, Event, TableCommand};
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::engine::{Action, Event, TableCommand};
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::test_dealer::{TestDb, TestDealer, act, player, sealing_key};
 use support::wait::eventually;
 

@@ -6,9 +6,9 @@ use std::sync::atomic::Ordering;
 
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use razz_dealer::dealer::{DealerError, Decks, HandResponse};
-use razz_dealer::engine::{Action, TableCommand, Viewer};
-use razz_dealer::ledger::{Seq, TableId};
+use razz_dealer::internal::dealer::{DealerError, Decks, HandResponse};
+use razz_dealer::internal::engine::{Action, TableCommand, Viewer};
+use razz_dealer::internal::ledger::{Seq, TableId};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 

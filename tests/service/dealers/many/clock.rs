@@ -1,7 +1,7 @@
 //! Tests the turn clock through the API, with two dealer processes and real time (R38, R40).
 
 use prost_types::{FieldMask, Timestamp};
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb::{self, ActionType, GameEvent, GameEventType};
 use support::fleet::Fleet;
 use support::six_max::{NO_DELAY, Request, SixMaxTable, duration_ms, send_ok, set_up_table, void_latest_hand};

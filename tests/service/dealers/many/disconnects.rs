@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, Decks, HandResponse, RequestContext, RequestId, TableRequest};
-use razz_dealer::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::lab::players::{Bots, Dice, deck};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, Decks, HandResponse, RequestContext, RequestId, TableRequest};
+use razz_dealer::internal::engine::{Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, Viewer};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::lab::players::{Bots, Dice, deck};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
 use support::database::Database;
 use support::test_dealer::act;
 use support::wait::eventually_within;

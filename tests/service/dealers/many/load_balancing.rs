@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::client::Client;
-use razz_dealer::lab::players::{Bots, Dice};
-use razz_dealer::ledger::HOUSE;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::players::{Bots, Dice};
+use razz_dealer::internal::ledger::HOUSE;
 use razz_dealer::pb;
 use support::fleet::{Fleet, clients, shut_down};
 use support::records::{ComparableRecord, comparable_response, read_table_and_hands, read_wallet};

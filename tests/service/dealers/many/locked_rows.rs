@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Decks, Presence, TableRequest};
-use razz_dealer::engine::{Clock, Settings, TableCommand, TableSettings, Viewer};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::dealer::{Decks, Presence, TableRequest};
+use razz_dealer::internal::engine::{Clock, Settings, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::ledger::TableId;
 use sqlx::{Connection, PgConnection};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{HOUR_MS, TABLE, TestDb, TestDealer, chips, context, player, sealing_key, settings};

@@ -4,13 +4,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{Dealer, DealerError, HandResponse, RequestContext, RequestId, TableRequest};
-use razz_dealer::engine::{Action, Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, View, Viewer};
-use razz_dealer::lab::players::{Bots, Dice};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::StoreError;
-use razz_dealer::world::World;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{Dealer, DealerError, HandResponse, RequestContext, RequestId, TableRequest};
+use razz_dealer::internal::engine::{
+    Action, Chips, PlayerId, Preset, Seat, Settings, Stakes, TableCommand, View, Viewer,
+};
+use razz_dealer::internal::lab::players::{Bots, Dice};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::StoreError;
+use razz_dealer::internal::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::errors::{CONFLICT, DATABASE_UNAVAILABLE, assert_error, assert_error_in};
 use support::fleet::{Fleet, clients, count_deadlocks, shut_down};

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, HandResponse, Limits, TableRequest};
-use razz_dealer::engine::{Action, Clock, Event, HouseRules, LosingHands, Settings, Status, TableCommand, Viewer};
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, HandResponse, Limits, TableRequest};
+use razz_dealer::internal::engine::{
+    Action, Clock, Event, HouseRules, LosingHands, Settings, Status, TableCommand, Viewer,
+};
+use razz_dealer::internal::world::World;
 use sqlx::{Connection, PgConnection};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{

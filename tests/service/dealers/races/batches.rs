@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::Viewer;
-use razz_dealer::lab::players::Bots;
+use razz_dealer::internal::engine::Viewer;
+use razz_dealer::internal::lab::players::Bots;
 use support::fleet::{Fleet, count_deadlocks, shut_down};
 use tokio::task::JoinSet;
 

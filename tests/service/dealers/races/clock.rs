@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, Decks, IdleHands};
-use razz_dealer::engine::{Settings, Status, Viewer};
-use razz_dealer::lab::players::Bots;
-use razz_dealer::store::Store;
+use razz_dealer::internal::dealer::{Dealer, Decks, IdleHands};
+use razz_dealer::internal::engine::{Settings, Status, Viewer};
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::Store;
 use support::database::Database;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TestDealer, context, sealing_key, settings};

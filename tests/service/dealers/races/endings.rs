@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks, TableRequest};
-use razz_dealer::engine::{Rejection, TableCommand, Viewer};
-use razz_dealer::lab::players::{Bots, Dice};
-use razz_dealer::store::{Store, StoreError};
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, TableRequest};
+use razz_dealer::internal::engine::{Rejection, TableCommand, Viewer};
+use razz_dealer::internal::lab::players::{Bots, Dice};
+use razz_dealer::internal::store::{Store, StoreError};
 use support::faults::{Fault, FaultyStore};
 use support::fleet::{Fleet, count_deadlocks, shut_down};
 use support::test_dealer::{TestDealer, chips, context, sealing_key, settings};

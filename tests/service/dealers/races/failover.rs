@@ -6,10 +6,10 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::audit;
-use razz_dealer::dealer::{Dealer, DealerError, Decks, HandResponse, RequestContext, TableRequest};
-use razz_dealer::engine::{Action, TableCommand, Viewer};
-use razz_dealer::store::Store;
+use razz_dealer::internal::audit;
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, HandResponse, RequestContext, TableRequest};
+use razz_dealer::internal::engine::{Action, TableCommand, Viewer};
+use razz_dealer::internal::store::Store;
 use support::database::{Cluster, Database};
 use support::test_dealer::{self, TestDealer, chips, context, sealing_key, settings};
 

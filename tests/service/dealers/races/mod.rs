@@ -12,11 +12,11 @@ mod wallets;
 
 use std::collections::BTreeMap;
 
-use razz_dealer::dealer::{Dealer, DealerError, HandResponse, TableRequest};
-use razz_dealer::engine::{Event, PlayerId, Settings, TableCommand, Viewer};
-use razz_dealer::lab::players::Bots;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
+use razz_dealer::internal::dealer::{Dealer, DealerError, HandResponse, TableRequest};
+use razz_dealer::internal::engine::{Event, PlayerId, Settings, TableCommand, Viewer};
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
 use support::records::{RecordEffect, read_table_and_hands};
 use support::test_dealer::{self, chips, context, seat, settings};
 

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::audit;
-use razz_dealer::dealer::{DealerError, Decks, TableRequest};
-use razz_dealer::engine::Viewer;
-use razz_dealer::lab::players::Bots;
-use razz_dealer::store::{Store, StoreError};
+use razz_dealer::internal::audit;
+use razz_dealer::internal::dealer::{DealerError, Decks, TableRequest};
+use razz_dealer::internal::engine::Viewer;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::{Store, StoreError};
 use sqlx::{Connection, PgConnection};
 use support::database::{Database, run};
 use support::faults::{Fault, FaultyStore};

@@ -120,7 +120,7 @@ async fn dealer_role_cannot_create_chips_or_alter_records() {
     let mut table = SixMaxTable::new(1, 20_000, NO_DELAY);
     let mut client = members[0].client.clone();
     set_up_table(&mut client, &mut table).await;
-    let mut bots = razz_dealer::lab::players::Bots::new(55);
+    let mut bots = razz_dealer::internal::lab::players::Bots::new(55);
     let mut done = send_ok(&mut client, &table.deal(1)).await;
     while done.hand.as_ref().is_some_and(|hand| hand.hand_number < 3) {
         done = send_ok(&mut client, &next_request(&mut table, &mut bots, &done)).await;

@@ -3,8 +3,8 @@
 use std::process::Stdio;
 use std::sync::Arc;
 
-use razz_dealer::dealer::TableRequest;
-use razz_dealer::store::StoreError;
+use razz_dealer::internal::dealer::TableRequest;
+use razz_dealer::internal::store::StoreError;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::command::{command, lines_with_timeout, wait};
 use support::database::{Database, run};

@@ -1,8 +1,8 @@
 //! Tests of two dealers that take chips from the same wallet.
 
-use razz_dealer::dealer::{Dealer, DealerError, Decks};
-use razz_dealer::engine::{PlayerId, TableCommand};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::dealer::{Dealer, DealerError, Decks};
+use razz_dealer::internal::engine::{PlayerId, TableCommand};
+use razz_dealer::internal::ledger::TableId;
 use sha2::{Digest, Sha256};
 use support::database::Database;
 use support::fleet::{Fleet, shut_down};
@@ -73,7 +73,7 @@ async fn second_of_two_racing_spends_fails_with_balance_too_low() {
         };
         let is_balance_error = matches!(refused, DealerError::BalanceTooLow { balance: 0, .. });
         assert!(is_balance_error, "round {round}, {attempts:?}: {refused:?}");
-        assert_eq!(razz_dealer::client::reason(&refused.into()), "BALANCE_TOO_LOW");
+        assert_eq!(razz_dealer::internal::client::reason(&refused.into()), "BALANCE_TOO_LOW");
 
         undo(one, winner).await;
     }

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::Client;
-use razz_dealer::engine::{Action, Event};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::{Action, Event};
+use razz_dealer::internal::record::HandRecord;
 use razz_dealer::pb;
-use razz_dealer::record::HandRecord;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Database, run, url};
 use support::errors::{NOT_ACKNOWLEDGED, assert_error_in};

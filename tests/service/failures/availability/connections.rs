@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use razz_dealer::engine::Action;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::store::{AuditReads, DeckKeys, Heartbeat, Store, StoreError};
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::{AuditReads, DeckKeys, Heartbeat, Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::command::ServeProcess;
 use support::database::{Database, run, url};

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::tlog::{Log, LogError};
-use razz_dealer::world::World;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::tlog::{Log, LogError};
+use razz_dealer::internal::world::World;
 use sqlx::{Connection, PgConnection};
 use support::command::{Process, RunOutput, ServeProcess};
 use support::database::run;

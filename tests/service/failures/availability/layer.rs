@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use razz_dealer::internal::store::Store;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
 use support::errors::{COMMITTED, DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, assert_error};
 use support::faults::{Fault, FaultyStore};
 use support::http2::{RawClient, grpc_frame};

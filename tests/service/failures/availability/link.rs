@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::reason;
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection, PgConnection};
 use support::command::ServeProcess;
 use support::database::{Database, run};

@@ -17,9 +17,9 @@ mod upgrade;
 
 use std::time::Duration;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Cluster, url};
 use support::errors::{COMMITTED, CONFLICT, DATABASE_UNAVAILABLE, OUTCOME_UNKNOWN, assert_error_in};

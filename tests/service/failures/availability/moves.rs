@@ -1,7 +1,7 @@
 //! Runs the commands in docs/operate/postgres.md that move a database to another server. `RAZZ_TEST_NEWER_POSTGRES` is
 //! the folder with the target's Postgres binaries.
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, OutputWithTimeout, command_for};

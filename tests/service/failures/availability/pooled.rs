@@ -1,7 +1,7 @@
 //! Tests dealers whose poolers lead to a failed server, to one server, or to the wrong database.
 
-use razz_dealer::lab::players::Bots;
-use razz_dealer::store::postgres::PostgresSettings;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::postgres::PostgresSettings;
 use support::errors::{NOT_ACKNOWLEDGED, assert_error_in};
 use support::fleet::{Fleet, stop_unheld};
 use support::pooler::Pooler;

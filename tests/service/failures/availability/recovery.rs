@@ -1,8 +1,8 @@
 //! Point-in-time recovery, from a base backup and the archived write-ahead log.
 
-use razz_dealer::client::Client;
-use razz_dealer::lab::players::Bots;
-use razz_dealer::world::Stopwatch;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::world::Stopwatch;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::Cluster;
 use support::fleet::Fleet;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, run};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use razz_dealer::lab::players::Bots;
-use razz_dealer::world::Stopwatch;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::world::Stopwatch;
 use support::database::run;
 use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error, assert_error_in};
 use support::fleet::stop_unheld;

@@ -1,10 +1,10 @@
 //! Tests the commands and calls that read from a hot standby.
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::{Store, StoreError};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::store::{Store, StoreError};
-use razz_dealer::world::World;
 use sqlx::{Connection as _, PgConnection};
 use support::command::run;
 use support::model::player;

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use razz_dealer::client::Client;
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, ServeProcess};

@@ -2,10 +2,10 @@
 //! with a new field. The current build plays the role of the old dealers.
 
 use prost::Message;
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::record::{ChainedRecord, FORMAT, Stream};
+use razz_dealer::internal::store::Store;
 use razz_dealer::pb::record as pb;
-use razz_dealer::record::{ChainedRecord, FORMAT, Stream};
-use razz_dealer::store::Store;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, Process};
 use support::database::run;

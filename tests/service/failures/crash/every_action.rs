@@ -3,13 +3,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::Decks;
-use razz_dealer::engine::{Chips, Status, View};
-use razz_dealer::lab::embedded::Embedded;
-use razz_dealer::lab::players::{self, Bots};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::engine::{Chips, Status, View};
+use razz_dealer::internal::lab::embedded::Embedded;
+use razz_dealer::internal::lab::players::{self, Bots};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::faults::Fault;
 use support::records::{ComparableRecord, read_table_and_hands};
 use support::six_max::{Request, SixMaxTable, decode_view};

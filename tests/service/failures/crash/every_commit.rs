@@ -5,13 +5,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use razz_dealer::audit;
-use razz_dealer::client::Client;
-use razz_dealer::dealer::Decks;
-use razz_dealer::engine::{Action, Award, Chips, Seat, Status, TableChips, View};
-use razz_dealer::lab::players;
+use razz_dealer::internal::audit;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::engine::{Action, Award, Chips, Seat, Status, TableChips, View};
+use razz_dealer::internal::lab::players;
+use razz_dealer::internal::store::Store;
 use razz_dealer::pb;
-use razz_dealer::store::Store;
 use support::database::Database;
 use support::faults::Fault;
 use support::records::{RecordEffect, read_table_and_hands, read_wallet};

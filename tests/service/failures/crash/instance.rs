@@ -4,14 +4,14 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::fairness::SealingKey;
-use razz_dealer::grpc;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{Store, StoreError};
-use razz_dealer::world::World;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::fairness::SealingKey;
+use razz_dealer::internal::grpc;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{Store, StoreError};
+use razz_dealer::internal::world::World;
 use support::faults::{Fault, FaultyStore};
 use support::wait::{TIMEOUT, eventually};
 use tokio::net::TcpListener;

@@ -7,13 +7,13 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use razz_dealer::audit;
-use razz_dealer::client::{Client, reason};
-use razz_dealer::lab::players::{Bots, Dice};
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::audit;
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::lab::players::{Bots, Dice};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{Position, Store};
 use razz_dealer::pb;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{Position, Store};
 use support::command::ServeProcess;
 use support::journal::{self, Records};
 use support::six_max::{

@@ -14,16 +14,16 @@ mod upgrade;
 use std::path::Path;
 use std::sync::Arc;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::Decks;
-use razz_dealer::engine::{Action, Deck, Street, View};
-use razz_dealer::lab::embedded::Embedded;
-use razz_dealer::lab::players::Bots;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
-use razz_dealer::{audit, keyfile, pb};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::engine::{Action, Deck, Street, View};
+use razz_dealer::internal::lab::embedded::Embedded;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
+use razz_dealer::internal::{audit, keyfile, pb};
 use support::command::ServeProcess;
 use support::records::{ComparableRecord, comparable_hand, comparable_response, read_table_and_hands};
 use support::six_max::{

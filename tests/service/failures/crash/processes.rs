@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::audit;
-use razz_dealer::lab::players::Dice;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::world::World;
+use razz_dealer::internal::audit;
+use razz_dealer::internal::lab::players::Dice;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::world::World;
 use support::command::{Process, RunOutput, ServeProcess, command, free_address, run};
 use support::database::{Cluster, Database};
 use support::fleet::{assert_never_held, stop_unheld};

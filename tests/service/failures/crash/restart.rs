@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::client::{Client, reason};
-use razz_dealer::lab::players::{Bots, Dice};
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::lab::players::{Bots, Dice};
 use support::command::run;
 use support::database::Cluster;
 use support::six_max::{Reply, Request, SixMaxTable, next_request};

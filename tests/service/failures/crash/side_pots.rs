@@ -1,8 +1,8 @@
 //! Plays a three-way all-in, and kills the dealer before each call. The main pot and the side pot must be paid exactly
 //! once.
 
-use razz_dealer::client::Client;
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::command::ServeProcess;
 use support::requests::{ONE_HOUR, TABLE, act, create, deal, deposit, get_table, settings, settle, take_seat};

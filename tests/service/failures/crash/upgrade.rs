@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use support::command::{Process, ServeProcess, command, command_for, free_address};
 use support::fleet::{Fleet, stop_unheld};

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::lab::players::Dice;
 use serde_json::{Value, json};
 use support::requests::{TABLE, fresh_id, get_table};
 use support::test_dealer::TestDb;

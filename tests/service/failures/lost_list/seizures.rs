@@ -1,6 +1,6 @@
 //! Tests the lines of seizures, cases and stops, also if their records are damaged.
 
-use razz_dealer::store::staff::unnamed_case_id;
+use razz_dealer::internal::store::staff::unnamed_case_id;
 use serde_json::{Value, json};
 use support::test_dealer::TestDb;
 

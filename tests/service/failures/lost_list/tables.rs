@@ -2,8 +2,8 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use serde_json::{Value, json};
 use support::requests::{ONE_HOUR, STAKES, TABLE, create, settings, update};
 use support::test_dealer::TestDb;

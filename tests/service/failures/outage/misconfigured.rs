@@ -1,8 +1,8 @@
 //! Tests for a database that is reachable but misconfigured. The error must say what is wrong, and the exit code must
 //! show that a retry will not help.
 
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::command;
 use support::database::{Database, run, url};
 use support::pooler::Pooler;

@@ -13,11 +13,11 @@ mod urls;
 
 use std::time::Duration;
 
-use razz_dealer::client::Client;
-use razz_dealer::lab::players::Bots;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::{LogStore, Store, StoredLog};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::store::{LogStore, Store, StoredLog};
-use razz_dealer::world::World;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::command::ServeProcess;
 use support::errors::{

@@ -1,9 +1,9 @@
 //! Tests the service behind pgbouncer in transaction mode, where each transaction may run in a different server
 //! session.
 
-use razz_dealer::lab::players::Bots;
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::PostgresStore;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::PostgresStore;
 use sqlx::{Connection, PgConnection};
 use support::command::Process;
 use support::database::{Database, run};
@@ -75,9 +75,9 @@ async fn serve_works_with_database_pooler_option() {
 
     assert_eq!(serve.terminate(), Some(0));
     let store = PostgresStore::open(pooler.settings(&fleet.database)).await.expect("a store");
-    let reconciled = razz_dealer::audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled");
+    let reconciled = razz_dealer::internal::audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled");
     assert_eq!(reconciled.findings, []);
-    razz_dealer::store::Store::close(&store).await;
+    razz_dealer::internal::store::Store::close(&store).await;
     fleet.reconcile().await;
 }
 

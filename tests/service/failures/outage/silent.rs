@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::relay::{Relay, host_and_port};
 use support::test_dealer::{TABLE, player};

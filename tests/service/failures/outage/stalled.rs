@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::store::postgres::PostgresSettings;
+use razz_dealer::internal::store::postgres::PostgresSettings;
 use support::errors::{CONFLICT, DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, OUTCOME_UNKNOWN, assert_error_in};
 use support::fleet::{Fleet, shut_down};
 use support::pooler::Pooler;

@@ -5,9 +5,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
 
-use razz_dealer::lab::players::Bots;
-use razz_dealer::store::Store;
-use razz_dealer::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::command::{OutputWithTimeout, Process, RunOutput, command};
 use support::database::{Cluster, run};
 use support::fleet::Fleet;

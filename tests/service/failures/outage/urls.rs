@@ -4,7 +4,7 @@
 use std::net::TcpListener;
 use std::path::Path;
 
-use razz_dealer::config::{DatabaseUrl, without_password};
+use razz_dealer::internal::config::{DatabaseUrl, without_password};
 use support::command::{Process, RunOutput, ServeProcess, command, run};
 use support::database::{Cluster, run as run_sql};
 use support::fleet::Fleet;

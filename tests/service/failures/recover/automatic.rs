@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use razz_dealer::dealer::IdleHands;
-use razz_dealer::engine::Viewer;
+use razz_dealer::internal::dealer::IdleHands;
+use razz_dealer::internal::engine::Viewer;
+use razz_dealer::internal::store::{Position, Store};
 use razz_dealer::pb;
-use razz_dealer::store::{Position, Store};
 use support::fleet::{Fleet, clients, shut_down};
 use support::six_max::{Request, duration_ms, send_ok};
 use support::test_dealer::HOUR_MS;

@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Decks, IdleHands, TableRequest};
-use razz_dealer::engine::{Action, Settings, TableCommand, Viewer};
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::dealer::{Decks, IdleHands, TableRequest};
+use razz_dealer::internal::engine::{Action, Settings, TableCommand, Viewer};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::command::run;
 use support::database::tamper;
 use support::test_dealer::{TestDealer, act, chips, context, player, sealing_key, seat, settings};

@@ -71,10 +71,12 @@ async fn recover_voids_only_unfinished_hands_dealt_before_the_time(db: &TestDb) 
         let request = pb::GetHandRecordsRequest { hand_id: id.clone(), ..Default::default() };
         let records = client.audits.get_hand_records(request).await.expect("records").into_inner().records;
         let records: Vec<_> = records.into_iter().map(|record| record.record).collect();
-        let void = razz_dealer::record::HandRecord::decode(records.last().expect("a record")).expect("a record");
+        let void =
+            razz_dealer::internal::record::HandRecord::decode(records.last().expect("a record")).expect("a record");
         assert!(!void.proof.nodes.is_empty(), "the void proves the cards that were shown");
 
-        let evidence = forger::signed_evidence(hand_id(&id), records).to_json(razz_dealer::fairness::Root([0; 32]));
+        let evidence =
+            forger::signed_evidence(hand_id(&id), records).to_json(razz_dealer::internal::fairness::Root([0; 32]));
         assert_eq!(forger::verdict(evidence), "PROVED");
     }
 

@@ -1,12 +1,12 @@
 //! A fixture for tables whose hands are not settled immediately when play ends.
 
-use razz_dealer::client::Client;
-use razz_dealer::engine::Event;
-use razz_dealer::lab::players::Bots;
-use razz_dealer::ledger::TableId;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Event;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::record::HandRecord;
+use razz_dealer::internal::store::{Position, Store};
 use razz_dealer::pb;
-use razz_dealer::record::HandRecord;
-use razz_dealer::store::{Position, Store};
 use support::six_max::{Reply, Request, SixMaxTable, next_request, send_ok, set_up_table};
 use support::test_dealer::TestDb;
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use serde_json::Value;
 use support::command::{Process, ServeProcess, free_address, run};

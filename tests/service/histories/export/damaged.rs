@@ -1,7 +1,7 @@
 //! Checks that an unreadable hand is reported, and does not prevent the export of other hands.
 
-use razz_dealer::client::{error_info_value, reason};
-use razz_dealer::engine::{Action, Settings};
+use razz_dealer::internal::client::{error_info_value, reason};
+use razz_dealer::internal::engine::{Action, Settings};
 use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
 use support::on_both_stores;

@@ -1,6 +1,6 @@
 //! Checks that user-supplied IDs, names and reasons are escaped in each output format.
 
-use razz_dealer::engine::{PlayerId, TableCommand, TableSettings};
+use razz_dealer::internal::engine::{PlayerId, TableCommand, TableSettings};
 use support::command::run;
 use support::test_dealer::{TestDb, TestDealer, chips, context, settings};
 

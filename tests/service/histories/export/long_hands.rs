@@ -1,11 +1,11 @@
 //! Tests very long hands. Heads-up raises can be uncapped, so a hand can exceed the 4 MiB that clients accept in one
 //! message.
 
-use razz_dealer::dealer::TableRequest;
-use razz_dealer::engine::{Action, Event, HeadsUpCap, PlayerId, TableCommand, Viewer};
+use razz_dealer::internal::dealer::TableRequest;
+use razz_dealer::internal::engine::{Action, Event, HeadsUpCap, PlayerId, TableCommand, Viewer};
+use razz_dealer::internal::record::{ChainedRecord, Stream};
 use razz_dealer::pb::history_service_client::HistoryServiceClient;
 use razz_dealer::pb::{self, ExportFormat};
-use razz_dealer::record::{ChainedRecord, Stream};
 use support::command::run;
 use support::database::tamper;
 use support::errors::assert_error;

@@ -15,16 +15,16 @@ mod voided;
 
 use std::path::{Path, PathBuf};
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{DealerError, Decks, Export, TableRequest};
-use razz_dealer::engine::{Action, Currencies, Viewer};
-use razz_dealer::history::csv;
-use razz_dealer::keyfile::load_or_create;
-use razz_dealer::lab::embedded::Embedded;
-use razz_dealer::lab::players::Bots;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{DealerError, Decks, Export, TableRequest};
+use razz_dealer::internal::engine::{Action, Currencies, Viewer};
+use razz_dealer::internal::history::csv;
+use razz_dealer::internal::keyfile::load_or_create;
+use razz_dealer::internal::lab::embedded::Embedded;
+use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::{HandEnd, HandQuery};
+use razz_dealer::internal::world::World;
 use razz_dealer::pb::{self, ExportFormat};
-use razz_dealer::store::{HandEnd, HandQuery};
-use razz_dealer::world::World;
 use support::command::run;
 use support::on_both_stores;
 use support::six_max::{NO_DELAY, SixMaxTable, decode_view};

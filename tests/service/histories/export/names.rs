@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::TableRequest;
-use razz_dealer::engine::{Currency, Level, Micros, PlayerName, TableCommand, TableSettings, Tournament};
+use razz_dealer::internal::dealer::TableRequest;
+use razz_dealer::internal::engine::{Currency, Level, Micros, PlayerName, TableCommand, TableSettings, Tournament};
 use serde_json::{Value, json};
 use support::command::run;
 use support::test_dealer::{HOUR_MS, TestDb, TestDealer, chips, context, player, settings};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use razz_dealer::dealer::{SettingsUpdate, TableRequest};
-use razz_dealer::engine::{Action, PlayerId, PlayerName, Settings, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::dealer::{SettingsUpdate, TableRequest};
+use razz_dealer::internal::engine::{Action, PlayerId, PlayerName, Settings, TableCommand, TableSettings, Viewer};
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 use support::wait::eventually;

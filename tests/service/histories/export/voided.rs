@@ -1,6 +1,6 @@
 //! An export reports the voided hands that its format cannot represent.
 
-use razz_dealer::dealer::TableRequest;
+use razz_dealer::internal::dealer::TableRequest;
 use support::command::run;
 use support::test_dealer::{TestDb, settings};
 

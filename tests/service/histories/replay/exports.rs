@@ -1,7 +1,7 @@
 //! Checks that every PHH export can be replayed, regardless of its viewer.
 
-use razz_dealer::engine::{Preset, Viewer};
-use razz_dealer::history::{EndedHand, KnownCards, phh};
+use razz_dealer::internal::engine::{Preset, Viewer};
+use razz_dealer::internal::history::{EndedHand, KnownCards, phh};
 use support::engine_hands::{FinishedHand, SEED, export_sample_size, hand_with_departure, play_recorded, random_hands};
 use support::phh::recorded_hand;
 

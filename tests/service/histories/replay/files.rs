@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use razz_dealer::history::phh;
+use razz_dealer::internal::history::phh;
 use support::phh::{ANTE_STEAL, replace_once};
 
 use super::run::{Files, replay};

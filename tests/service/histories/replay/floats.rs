@@ -1,6 +1,6 @@
 //! Replays hands whose amounts a program has computed with binary floats.
 
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::lab::players::Dice;
 use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, replace_once};
 
 use super::run::Cases;

@@ -2,9 +2,9 @@
 //! caller's behalf.
 
 use prost_types::Duration;
-use razz_dealer::engine::{Action, Cut};
-use razz_dealer::fairness::pledge_of;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::engine::{Action, Cut};
+use razz_dealer::internal::fairness::pledge_of;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::requests::{self as ask, ONE_HOUR, TABLE, fresh_id, player};
 use support::test_dealer::TestDb;

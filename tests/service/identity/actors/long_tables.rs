@@ -2,8 +2,8 @@
 //! blocks of 32 and caches 256, and must tell the end of the records from a missing one.
 
 use prost_types::Timestamp;
-use razz_dealer::client::Client;
-use razz_dealer::engine::Action;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::requests::{self as ask, ONE_HOUR, TABLE};
 use support::test_dealer::TestDb;

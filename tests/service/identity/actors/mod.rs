@@ -4,9 +4,9 @@ mod causes;
 mod long_tables;
 mod visibility;
 
-use razz_dealer::client::Client;
-use razz_dealer::engine::Action;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::command::{RunOutput, run};
 use support::requests::{self as ask, TABLE, player};

@@ -1,8 +1,8 @@
 //! Tests, for every role, each output that can show who requested an action.
 
-use razz_dealer::client::{Client, reason};
-use razz_dealer::engine::Action;
-use razz_dealer::identity::Role::{self, Auditor, Cashier, Operator, Player};
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::identity::Role::{self, Auditor, Cashier, Operator, Player};
 use razz_dealer::pb;
 use support::requests::{self as ask, TABLE, player};
 use support::wait::WithTimeout;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::client::Client;
-use razz_dealer::dealer::{DealerError, TableCursor};
-use razz_dealer::engine::{Action, TableCommand, TableSettings, Viewer};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::dealer::{DealerError, TableCursor};
+use razz_dealer::internal::engine::{Action, TableCommand, TableSettings, Viewer};
 use razz_dealer::pb::{self, GameEventType as Type};
 use support::requests::{ONE_HOUR, STAKES, TABLE, act, add_chips, deposit, leave_seat, player, sit_out, take_seat};
 use support::test_dealer::{self, TestDb, TestDealer};

@@ -5,8 +5,8 @@ mod outsiders;
 mod removal;
 mod self_service;
 
-use razz_dealer::client::{Client, reason};
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::requests::{ONE_HOUR, TABLE, create, deal, deposit, player, settings, take_seat, update, void};
 use tonic::Status;

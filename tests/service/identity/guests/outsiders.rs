@@ -2,7 +2,7 @@
 
 use prost::Message;
 use prost_reflect::{DynamicMessage, Kind, MessageDescriptor, Value};
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::codec::RawCodec;
 use support::on_both_stores;

@@ -1,6 +1,6 @@
 //! Tests a guest who is removed through one dealer and then calls another, whose cache still lists them as a guest.
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use razz_dealer::pb;
 use support::requests::{ONE_HOUR, TABLE, act, evidence, get_hand, leave_seat, sit_in, take_seat, update};
 use support::test_dealer::TestDb;

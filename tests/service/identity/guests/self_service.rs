@@ -1,6 +1,6 @@
 //! Tests players who seat themselves, and players whom staff seat before they arrive.
 
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::on_both_stores;
 use support::requests::{UNKNOWN_ID, add_chips, create, sit_in, take_seat, update};

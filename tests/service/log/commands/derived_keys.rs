@@ -1,8 +1,8 @@
 //! Tests the keys of the log that a restore starts, and the commands that must find them.
 
-use razz_dealer::evidence::{Checkpoint, Head, Signer};
-use razz_dealer::record::Micros;
-use razz_dealer::tlog::{keys_for_checkpoint, keys_for_release};
+use razz_dealer::internal::evidence::{Checkpoint, Head, Signer};
+use razz_dealer::internal::record::Micros;
+use razz_dealer::internal::tlog::{keys_for_checkpoint, keys_for_release};
 use support::test_dealer::{TestDb, TestDealer, settings};
 
 use super::old_keys::keys_in_console_link;

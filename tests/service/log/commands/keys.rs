@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use razz_dealer::evidence::{Checkpoint, Signer, Verifier};
+use razz_dealer::internal::evidence::{Checkpoint, Signer, Verifier};
 use support::command::{Process, command};
 use support::fleet::Fleet;
 use support::wait::{TIMEOUT, eventually};

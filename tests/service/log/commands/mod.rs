@@ -12,7 +12,7 @@ mod watch;
 
 use std::path::PathBuf;
 
-use razz_dealer::evidence::Checkpoint;
+use razz_dealer::internal::evidence::Checkpoint;
 use razz_dealer::pb;
 use support::command::{RunOutput, ServeProcess, run};
 use support::requests::deposit;

@@ -3,8 +3,8 @@
 use std::fs;
 use std::process::Command;
 
-use razz_dealer::evidence::{Checkpoint, Signer};
-use razz_dealer::tlog::{Log, keys_for_store};
+use razz_dealer::internal::evidence::{Checkpoint, Signer};
+use razz_dealer::internal::tlog::{Log, keys_for_store};
 use support::command::{Process, RunOutput, ServeProcess, command};
 use support::test_dealer::TestDb;
 use support::wait::TIMEOUT;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use razz_dealer::evidence::Signer;
+use razz_dealer::internal::evidence::Signer;
 use support::command::{Process, ServeProcess};
 use support::kills::{RENAMES, SYNCS, kill_at_call};
 use support::test_dealer::TestDb;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use razz_dealer::evidence::{Checkpoint, Head, Signer, TreeHash};
+use razz_dealer::internal::evidence::{Checkpoint, Head, Signer, TreeHash};
 use serde_json::{Value, json};
 use support::command::{Process, RunOutput, ServeProcess, command};
 use support::wait::{TIMEOUT, eventually};

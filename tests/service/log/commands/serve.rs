@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use razz_dealer::evidence::Verifier;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::evidence::Verifier;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::database::tamper;
 
 use super::{

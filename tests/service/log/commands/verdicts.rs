@@ -1,8 +1,8 @@
 //! Tests the log watcher's verdict on each kind of response from a dealer.
 
-use razz_dealer::evidence::tree::consistency_ranges;
-use razz_dealer::evidence::{Checkpoint, Frontier, Head, Signer};
-use razz_dealer::tlog::watcher::{CheckpointResponse, Verdict, verify_checkpoint_response};
+use razz_dealer::internal::evidence::tree::consistency_ranges;
+use razz_dealer::internal::evidence::{Checkpoint, Frontier, Head, Signer};
+use razz_dealer::internal::tlog::watcher::{CheckpointResponse, Verdict, verify_checkpoint_response};
 
 /// The size of the saved checkpoint "abc".
 const SAVED_SIZE: u64 = 3;

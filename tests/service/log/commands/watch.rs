@@ -3,7 +3,7 @@
 use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
-use razz_dealer::evidence::{Checkpoint, Head, Signer};
+use razz_dealer::internal::evidence::{Checkpoint, Head, Signer};
 use support::command::{Process, RunOutput, ServeProcess, command};
 use support::wait::{TIMEOUT, eventually};
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, TableChangeType as Type};
 use sqlx::{Connection, SqliteConnection, query, query_as, query_scalar, raw_sql};

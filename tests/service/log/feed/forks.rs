@@ -2,8 +2,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use razz_dealer::client::reason;
-use razz_dealer::evidence::Frontier;
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::evidence::Frontier;
 use razz_dealer::pb;
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;

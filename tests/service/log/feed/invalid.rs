@@ -3,12 +3,14 @@
 use std::fmt::Write;
 use std::sync::Arc;
 
-use razz_dealer::engine::{Level, Tournament};
-use razz_dealer::evidence::{Leaf, Subject};
-use razz_dealer::ledger::{HandId, Transfer, TransferKind};
+use razz_dealer::internal::engine::{Level, Tournament};
+use razz_dealer::internal::evidence::{Leaf, Subject};
+use razz_dealer::internal::ledger::{HandId, Transfer, TransferKind};
+use razz_dealer::internal::record::{
+    ChainedRecord, HandRecord, Micros, Origin, Seq, Stream, TableRecord, Tip, WalletRecord,
+};
 use razz_dealer::pb::UnreadableReason::{self, Changed, Invalid};
 use razz_dealer::pb::log_entry::Kind;
-use razz_dealer::record::{ChainedRecord, HandRecord, Micros, Origin, Seq, Stream, TableRecord, Tip, WalletRecord};
 use support::forged_db::table_id;
 use support::forger::chain_records;
 use support::model::{chips, player, settings};

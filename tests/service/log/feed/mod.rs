@@ -10,7 +10,7 @@ mod streams;
 use std::fmt::Write;
 use std::path::Path;
 
-use razz_dealer::client::Client;
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use razz_dealer::pb::log_entry::Kind;
 use support::database::{self, Database};

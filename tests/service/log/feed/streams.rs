@@ -1,6 +1,6 @@
 //! Tests the `WatchLog` stream: its starting point, heartbeats, shutdown, and stalled readers.
 
-use razz_dealer::client::reason;
+use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use razz_dealer::pb::log_entry::Kind;
 use support::http2::{RawClient, grpc_frame};

@@ -2,8 +2,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::evidence::{Checkpoint, Inclusion};
-use razz_dealer::fairness::{CardProof, Commitment, HandRef, SaltsKey, Seed, order};
+use razz_dealer::internal::evidence::{Checkpoint, Inclusion};
+use razz_dealer::internal::fairness::{CardProof, Commitment, HandRef, SaltsKey, Seed, order};
 use serde_json::{Value, json};
 use support::requests::{UNKNOWN_ID, player};
 use support::six_max::hand_id;

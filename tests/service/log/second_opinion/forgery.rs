@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::engine::{Award, Card, Chips, DeckOrigin, Event, Opening, Seat, TimeUsed};
-use razz_dealer::record::{HandRecord, OpenDeck, Proof};
+use razz_dealer::internal::engine::{Award, Card, Chips, DeckOrigin, Event, Opening, Seat, TimeUsed};
+use razz_dealer::internal::record::{HandRecord, OpenDeck, Proof};
 use serde_json::{Value, json};
 use support::forger;
 use support::six_max::hand_id;

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::sync::Arc;
 
-use razz_dealer::dealer::{Dealer, Decks};
-use razz_dealer::engine::Action::{self, Bet, BringIn, Call, Check, Complete, Fold, Muck, Raise};
-use razz_dealer::engine::{Card, Deck};
-use razz_dealer::grpc::Incoming;
+use razz_dealer::internal::dealer::{Dealer, Decks};
+use razz_dealer::internal::engine::Action::{self, Bet, BringIn, Call, Check, Complete, Fold, Muck, Raise};
+use razz_dealer::internal::engine::{Card, Deck};
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb::{self, Coded, RulesPreset};
-use razz_dealer::world::World;
 use serde_json::Value;
 use support::command::run;
 use support::requests::{act, create, deal, player, set_card_key, settings, take_seat, void};

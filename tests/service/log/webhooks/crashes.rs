@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use support::command::ServeProcess;
 use support::test_dealer::TestDb;
 use support::wait::WithTimeout;

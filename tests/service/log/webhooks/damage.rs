@@ -2,10 +2,10 @@
 //! which entry that is.
 
 use prost::Message;
-use razz_dealer::client::reason;
-use razz_dealer::evidence::{Leaf, Subject};
+use razz_dealer::internal::client::reason;
+use razz_dealer::internal::evidence::{Leaf, Subject};
+use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use razz_dealer::pb::{self, log_entry::Kind};
-use razz_dealer::record::{Hash, Seq, Stream, chain};
 use support::forger;
 use support::requests::{evidence, player, sit_in, sit_out};
 use support::test_dealer::TestDb;

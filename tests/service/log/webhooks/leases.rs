@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use razz_dealer::evidence::{Head, TreeHash};
-use razz_dealer::store::webhooks::{LeaseHolder, WebhookStore};
+use razz_dealer::internal::evidence::{Head, TreeHash};
+use razz_dealer::internal::store::webhooks::{LeaseHolder, WebhookStore};
 use support::database::Database;
 
 const HOUR: Duration = Duration::from_hours(1);

@@ -1,10 +1,10 @@
 //! Tests that the cost of reading a page depends on the page size, not on the size of the database. Cost is measured in
 //! rows on Postgres, and in file pages on SQLite.
 
-use razz_dealer::engine::{Currencies, Currency, Micros};
-use razz_dealer::ledger::HandId;
-use razz_dealer::store::{HandQuery, LobbyFilter, Store, WalletFilter};
-use razz_dealer::world::World;
+use razz_dealer::internal::engine::{Currencies, Currency, Micros};
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::store::{HandQuery, LobbyFilter, Store, WalletFilter};
+use razz_dealer::internal::world::World;
 use support::database::run;
 use support::model::player;
 use support::test_dealer::TestDb;

@@ -5,10 +5,10 @@ mod costs;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use razz_dealer::engine::{Currencies, Currency, Micros};
-use razz_dealer::ledger::{HandId, TableId};
-use razz_dealer::store::{HandEnd, HandQuery};
-use razz_dealer::world::World;
+use razz_dealer::internal::engine::{Currencies, Currency, Micros};
+use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::store::{HandEnd, HandQuery};
+use razz_dealer::internal::world::World;
 use support::model::player;
 use support::on_both_stores;
 use support::test_dealer::TestDb;

@@ -1,6 +1,6 @@
 //! Tests the schema's triggers and constraints, which apply to every program that opens the file.
 
-use razz_dealer::store::AuditReads;
+use razz_dealer::internal::store::AuditReads;
 use sqlx::Connection;
 
 use super::{assert_matches_model, open_store, populate, raw_connection, run_sql, temp_db_path};

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{Store, StoreError};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{Store, StoreError};
 use sqlx::Connection;
 use support::model::Model;
 use tempfile::TempDir;

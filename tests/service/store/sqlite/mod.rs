@@ -12,8 +12,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{AuditReads, LobbyFilter, Store, StoreError};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{AuditReads, LobbyFilter, Store, StoreError};
 use sqlx::sqlite::{SqliteConnectOptions, SqliteConnection};
 use sqlx::{AssertSqlSafe, ConnectOptions, Connection};
 use support::model::Model;

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{Store, StoreError};
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{Store, StoreError};
 use sqlx::sqlite::{SqliteConnectOptions, SqliteJournalMode, SqliteLockingMode};
 use sqlx::{ConnectOptions, Connection, SqliteConnection, raw_sql};
 use support::command::ServeProcess;

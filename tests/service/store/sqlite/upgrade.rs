@@ -3,10 +3,10 @@
 
 use std::path::Path;
 
-use razz_dealer::audit::reconcile;
-use razz_dealer::store::Store;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::staff::{StaffQuery, StaffRecord};
+use razz_dealer::internal::audit::reconcile;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::staff::{StaffQuery, StaffRecord};
 use sqlx::migrate::Migrator;
 use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
 use support::command::{OutputWithTimeout, command};

@@ -1,7 +1,7 @@
 //! Rejected tokens at the dealer and the console, and a rotation of token keys.
 
-use razz_dealer::engine::Micros;
-use razz_dealer::identity::{Caller, Role, TokenRules};
+use razz_dealer::internal::engine::Micros;
+use razz_dealer::internal::identity::{Caller, Role, TokenRules};
 use razz_dealer::pb;
 use serde_json::json;
 use support::requests::{TABLE, get_table};

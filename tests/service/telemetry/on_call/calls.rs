@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::Action;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::requests::{TABLE, deposit, get_hand, get_table, player, void, withdraw};

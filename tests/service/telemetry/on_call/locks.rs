@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
 use serde_json::json;
 use sqlx::{Connection, PgConnection};
 use support::requests::{TABLE, add_chips, get_hand, player, sit_out, withdraw};

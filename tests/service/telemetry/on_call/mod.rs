@@ -7,9 +7,9 @@ mod requests;
 
 use std::fs;
 
-use razz_dealer::client::{Address, Client};
-use razz_dealer::engine::Action;
-use razz_dealer::identity::Role;
+use razz_dealer::internal::client::{Address, Client};
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::command::{ServeProcess, command, run};

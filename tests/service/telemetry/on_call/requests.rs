@@ -1,6 +1,6 @@
 //! Rejected reads, requests that cannot be read, and routine events.
 
-use razz_dealer::identity::Role;
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::requests::{TABLE, get_table};

@@ -1,7 +1,7 @@
 //! Tests the checks by which an incremental audit compares the store with what the last audit saw.
 
-use razz_dealer::ledger::{Seq, Transfer, TransferKind};
-use razz_dealer::record::{TableRecord, WalletRecord};
+use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
+use razz_dealer::internal::record::{TableRecord, WalletRecord};
 use support::test_dealer::seat;
 
 use super::Expected::Finding;

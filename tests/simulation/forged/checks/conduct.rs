@@ -1,7 +1,7 @@
 //! Tests the checks of who wrote a record and when.
 
-use razz_dealer::engine::{Event, TableCommand, TableEvent};
-use razz_dealer::record::HandRecord;
+use razz_dealer::internal::engine::{Event, TableCommand, TableEvent};
+use razz_dealer::internal::record::HandRecord;
 use support::test_dealer::seat;
 
 use super::Expected::{Finding, Warning};

@@ -8,8 +8,8 @@ mod script;
 mod seizures;
 mod staff;
 
-use razz_dealer::record::{HandRecord, TableRecord, WalletRecord};
-use razz_dealer::store::{StoredRecord, StoredTransfer};
+use razz_dealer::internal::record::{HandRecord, TableRecord, WalletRecord};
+use razz_dealer::internal::store::{StoredRecord, StoredTransfer};
 
 use crate::clock::room::{TABLE, player};
 use crate::memory::Data;

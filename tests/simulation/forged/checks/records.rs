@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Currency, DeckOrigin, Event, Opening, TableEvent};
-use razz_dealer::fairness::{DeckSecret, HandRef, SaltsKey, Seed, seal};
-use razz_dealer::record::{HandRecord, OpenDeck};
+use razz_dealer::internal::engine::{Currency, DeckOrigin, Event, Opening, TableEvent};
+use razz_dealer::internal::fairness::{DeckSecret, HandRef, SaltsKey, Seed, seal};
+use razz_dealer::internal::record::{HandRecord, OpenDeck};
 use support::forger::open_deck;
 use support::test_dealer::{sealing_key, seat};
 

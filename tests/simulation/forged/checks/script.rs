@@ -3,12 +3,14 @@
 
 use std::sync::Arc;
 
-use razz_dealer::audit::{Baselines, Extent, Report, Scope, check_since};
-use razz_dealer::engine::{Currency, Hand, Level, Micros, Table, TableCommand, TableEvent, TableSettings, Tournament};
-use razz_dealer::ledger::TableId;
-use razz_dealer::record::{ChainedRecord, HandRecord, Origin, Stream, TableRecord, WalletRecord};
-use razz_dealer::store::StoredRecord;
-use razz_dealer::store::staff::{StaffKind, StaffRecord, StaffRequest};
+use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, check_since};
+use razz_dealer::internal::engine::{
+    Currency, Hand, Level, Micros, Table, TableCommand, TableEvent, TableSettings, Tournament,
+};
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::record::{ChainedRecord, HandRecord, Origin, Stream, TableRecord, WalletRecord};
+use razz_dealer::internal::store::StoredRecord;
+use razz_dealer::internal::store::staff::{StaffKind, StaffRecord, StaffRequest};
 use support::test_dealer::sealing_key;
 
 use super::{edit_hand_record, edit_table_record, edit_wallet_record, hand_rows, last, table_rows, wallet_rows};

@@ -1,8 +1,8 @@
 //! Tests that an audit accepts a seizure only if its withdrawal and its staff record match.
 
-use razz_dealer::record::WalletRecord;
-use razz_dealer::store::staff::StaffKind::{self, Freeze, Reinstate};
-use razz_dealer::store::staff::StaffRequest;
+use razz_dealer::internal::record::WalletRecord;
+use razz_dealer::internal::store::staff::StaffKind::{self, Freeze, Reinstate};
+use razz_dealer::internal::store::staff::StaffRequest;
 
 use super::Expected::{self, Finding};
 use super::script::Step::{

@@ -1,7 +1,7 @@
 //! Tests the checks of staff records, and of what players did while they were suspended.
 
-use razz_dealer::engine::{TableCommand, TableEvent};
-use razz_dealer::store::staff::StaffKind::{Freeze, Reinstate, Revoke, Suspend};
+use razz_dealer::internal::engine::{TableCommand, TableEvent};
+use razz_dealer::internal::store::staff::StaffKind::{Freeze, Reinstate, Revoke, Suspend};
 
 use super::Expected::{Finding, Warning};
 use super::script::Step::{

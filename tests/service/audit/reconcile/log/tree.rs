@@ -1,7 +1,7 @@
 //! Tests the audit of the log's tree against checkpoints and earlier audits, and while the log changes.
 
-use razz_dealer::audit::{AuditResult, Baselines, Report, Scope};
-use razz_dealer::evidence::{Head, TreeHash};
+use razz_dealer::internal::audit::{AuditResult, Baselines, Report, Scope};
+use razz_dealer::internal::evidence::{Head, TreeHash};
 
 use super::assert_log_findings;
 use crate::log::signed_db::{OVER_ONE_TILE, SignedDb};

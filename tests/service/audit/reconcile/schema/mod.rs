@@ -9,7 +9,7 @@ mod row_security;
 mod settings;
 mod sqlite;
 
-use razz_dealer::store::Store;
+use razz_dealer::internal::store::Store;
 use sqlx::{AssertSqlSafe, Connection, SqliteConnection};
 use support::command::{RunOutput, run};
 use support::database::{self, Database};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use razz_dealer::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::sqlite::SqliteStore;
 use sqlx::migrate::Migrator;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection, Executor, SqliteConnection};
@@ -175,7 +175,8 @@ async fn aborted_audit_keeps_earlier_findings() {
     connection.close().await.expect("closed");
     let store = SqliteStore::open(&path).await.expect("a store");
 
-    let unfinished = razz_dealer::audit::reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
+    let unfinished =
+        razz_dealer::internal::audit::reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
 
     let findings = played.names.describe(&unfinished.so_far.findings);
     let expected =

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use razz_dealer::dealer::TableRequest;
-use razz_dealer::engine::Viewer;
-use razz_dealer::store::{Store, StoreError};
-use razz_dealer::world::World;
+use razz_dealer::internal::dealer::TableRequest;
+use razz_dealer::internal::engine::Viewer;
+use razz_dealer::internal::store::{Store, StoreError};
+use razz_dealer::internal::world::World;
 use sqlx::error::{DatabaseError, ErrorKind};
 use support::test_dealer::{chips, context};
 

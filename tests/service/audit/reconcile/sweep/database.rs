@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use razz_dealer::store::postgres::PostgresStore;
-use razz_dealer::store::sqlite::SqliteStore;
-use razz_dealer::store::{Store, StoreError};
+use razz_dealer::internal::store::postgres::PostgresStore;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{Store, StoreError};
 use sqlx::sqlite::{SqliteConnectOptions, SqliteSynchronous};
 use sqlx::{AssertSqlSafe, Connection, PgConnection, Row, SqliteConnection};
 use support::database::{Database, url};

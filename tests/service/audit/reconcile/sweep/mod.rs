@@ -14,8 +14,8 @@ mod rows;
 
 use std::collections::BTreeMap;
 
-use razz_dealer::audit::Extent;
-use razz_dealer::lab::players::Dice;
+use razz_dealer::internal::audit::Extent;
+use razz_dealer::internal::lab::players::Dice;
 use support::test_dealer::TestDb;
 use support::{on_both_stores, sample};
 

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::audit::{AuditResult, Baselines, Extent, Scope, check_since};
-use razz_dealer::dealer::{Dealer, TableRequest};
-use razz_dealer::engine::{PlayerId, TableCommand, Viewer};
-use razz_dealer::evidence::Head;
-use razz_dealer::grpc::Incoming;
-use razz_dealer::ledger::TableId;
-use razz_dealer::store::Store;
-use razz_dealer::world::World;
+use razz_dealer::internal::audit::{AuditResult, Baselines, Extent, Scope, check_since};
+use razz_dealer::internal::dealer::{Dealer, TableRequest};
+use razz_dealer::internal::engine::{PlayerId, TableCommand, Viewer};
+use razz_dealer::internal::evidence::Head;
+use razz_dealer::internal::grpc::Incoming;
+use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::world::World;
 use serde_json::{Value, json};
 use support::faults::{Fault, FaultyStore};
 use support::requests::fresh_id;

@@ -1,8 +1,8 @@
 //! Tests the output and exit codes of `razz-dealer verify FILE...`.
 
-use razz_dealer::engine::{Currency, Event, PlayerName, Seat, Viewer};
-use razz_dealer::evidence::Evidence;
-use razz_dealer::fairness::{CardSecret, HandRef, hand_over};
+use razz_dealer::internal::engine::{Currency, Event, PlayerName, Seat, Viewer};
+use razz_dealer::internal::evidence::Evidence;
+use razz_dealer::internal::fairness::{CardSecret, HandRef, hand_over};
 use serde_json::Value;
 use support::forger::{self, ForgedHand, HAND, viewer_in_seat};
 

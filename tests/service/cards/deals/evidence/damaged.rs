@@ -2,8 +2,8 @@
 
 use std::sync::OnceLock;
 
-use razz_dealer::engine::{Outcome, Seat, Viewer};
-use razz_dealer::evidence::{Signer, verdict_name, verdict_with_warnings};
+use razz_dealer::internal::engine::{Outcome, Seat, Viewer};
+use razz_dealer::internal::evidence::{Signer, verdict_name, verdict_with_warnings};
 use serde_json::{Value, json};
 use support::forger::{ForgedHand, signer, viewer_in_seat};
 use support::verifiers::verdict;

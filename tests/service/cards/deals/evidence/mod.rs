@@ -12,9 +12,9 @@ mod work_dir;
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use razz_dealer::engine::{Event, Outcome, PlayerName, Viewer};
-use razz_dealer::fairness::Root;
-use razz_dealer::ledger::HandId;
+use razz_dealer::internal::engine::{Event, Outcome, PlayerName, Viewer};
+use razz_dealer::internal::fairness::Root;
+use razz_dealer::internal::ledger::HandId;
 use sqlx::{Connection, SqliteConnection};
 use support::command::OutputWithTimeout;
 use support::forger::{self, ForgedHand, viewer_in_seat};

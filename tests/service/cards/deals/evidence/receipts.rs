@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use razz_dealer::engine::{Action, Command, Cut, DealtIn, Event, Hand, Opening, Seat, Viewer, decide};
-use razz_dealer::fairness::{pledge_of, positions_of};
-use razz_dealer::record::{HandRecord, Hash};
+use razz_dealer::internal::engine::{Action, Command, Cut, DealtIn, Event, Hand, Opening, Seat, Viewer, decide};
+use razz_dealer::internal::fairness::{pledge_of, positions_of};
+use razz_dealer::internal::record::{HandRecord, Hash};
 use serde_json::{Value, json};
 use support::forger::{self, ForgedHand, HAND, viewer_in_seat};
 use support::random_tables::player;

@@ -1,9 +1,9 @@
 //! Tests the message of each check that `verify` applies to signed records.
 
-use razz_dealer::engine::{DeckOrigin, Event, Viewer};
-use razz_dealer::evidence::verdict_with_warnings;
-use razz_dealer::fairness::{DeckSecret, SaltsKey};
-use razz_dealer::record::{HandRecord, OpenDeck};
+use razz_dealer::internal::engine::{DeckOrigin, Event, Viewer};
+use razz_dealer::internal::evidence::verdict_with_warnings;
+use razz_dealer::internal::fairness::{DeckSecret, SaltsKey};
+use razz_dealer::internal::record::{HandRecord, OpenDeck};
 use support::forger::{self, ForgedHand, signer};
 
 use super::damaged::plain_hand;

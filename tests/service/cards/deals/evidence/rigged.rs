@@ -1,8 +1,8 @@
 //! Tests evidence for hands that the house has rigged and then rehashed and signed.
 
-use razz_dealer::engine::{Card, CardSet, Chips, Deck, DeckOrigin, Event, Low, Seat, ShowdownStatus, Viewer};
-use razz_dealer::fairness::{DeckSecret, SaltsKey};
-use razz_dealer::record::HandRecord;
+use razz_dealer::internal::engine::{Card, CardSet, Chips, Deck, DeckOrigin, Event, Low, Seat, ShowdownStatus, Viewer};
+use razz_dealer::internal::fairness::{DeckSecret, SaltsKey};
+use razz_dealer::internal::record::HandRecord;
 use support::forger::{self, ForgedHand, HAND, viewer_in_seat};
 use support::verifiers::verdict;
 

@@ -1,11 +1,11 @@
 //! Tests sets of files that each verify but contradict one another. Both the Rust and the Python verifier must detect
 //! this.
 
-use razz_dealer::engine::{CardKey, Currency, Event, PlayerId, PlayerName, Stakes, TimeUsed, Viewer};
-use razz_dealer::evidence::Signer;
-use razz_dealer::fairness::Root;
-use razz_dealer::ledger::{HandId, Seq};
-use razz_dealer::record::{HandRecord, HandStart};
+use razz_dealer::internal::engine::{CardKey, Currency, Event, PlayerId, PlayerName, Stakes, TimeUsed, Viewer};
+use razz_dealer::internal::evidence::Signer;
+use razz_dealer::internal::fairness::Root;
+use razz_dealer::internal::ledger::{HandId, Seq};
+use razz_dealer::internal::record::{HandRecord, HandStart};
 use support::command::{OutputWithTimeout, command};
 use support::forger::{self, ForgedHand, HAND};
 use support::model::chips;

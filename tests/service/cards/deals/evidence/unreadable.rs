@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::engine::{Card, Viewer};
-use razz_dealer::evidence::{Checkpoint, Head, Signer, verdict_name};
-use razz_dealer::fairness::PATH_NODES;
+use razz_dealer::internal::engine::{Card, Viewer};
+use razz_dealer::internal::evidence::{Checkpoint, Head, Signer, verdict_name};
+use razz_dealer::internal::fairness::PATH_NODES;
 use serde_json::{Value, json};
 use support::forger::signer;
 

@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use razz_dealer::engine::Action;
+use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
-use razz_dealer::world::World;
 use serde_json::{Value, json};
 use support::older_tables::close_with_players;
 use support::requests::{ONE_HOUR, STAKES, TABLE, UNKNOWN_ID, act, create, deal, player, settings};

@@ -7,7 +7,7 @@ mod room;
 
 use std::fs;
 
-use razz_dealer::evidence::Verifier;
+use razz_dealer::internal::evidence::Verifier;
 use razz_dealer::pb;
 use support::command::{RunOutput, run};
 use support::requests::{TABLE, deal, deposit, player, resume_play, withdraw};
@@ -27,7 +27,7 @@ fn printed_verifier(ended: &RunOutput) -> Verifier {
     key.unwrap_or_else(|| panic!("no key in: {}{}", ended.out, ended.err)).parse().expect("a verifier key")
 }
 
-async fn is_play_stopped(client: &mut razz_dealer::client::Client) -> bool {
+async fn is_play_stopped(client: &mut razz_dealer::internal::client::Client) -> bool {
     let info = client.server.get_server_info(pb::GetServerInfoRequest::default()).await;
     info.expect("the info").into_inner().play_stopped
 }

@@ -3,11 +3,11 @@
 use std::fs;
 use std::process::Command;
 
-use razz_dealer::client::Client;
-use razz_dealer::evidence::Checkpoint;
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::evidence::Checkpoint;
+use razz_dealer::internal::store::StoredLog;
+use razz_dealer::internal::store::staff::StaffQuery;
 use razz_dealer::pb;
-use razz_dealer::store::StoredLog;
-use razz_dealer::store::staff::StaffQuery;
 use serde_json::{Value, json};
 use support::command::{Process, RunOutput, ServeProcess, command, run};
 use support::database::ACQUIRE_TIMEOUT;

@@ -1,26 +1,8 @@
-//! Callers and their roles. The server identifies a caller by a token or a client certificate before it reads the
-//! request.
-
-mod certificate;
-mod claims;
-mod issue;
-mod keys;
-mod labels;
-mod revocations;
-mod signatures;
-mod token;
-
-pub use certificate::BadCertificate;
-pub use claims::ClaimRules;
-pub use issue::SigningKey;
-pub use keys::{KeysError, TokenKeys};
-pub(crate) use labels::TokenLabels;
-pub(crate) use revocations::{Revocations, Revoked, VerifiedCaller};
-pub use token::TokenError;
-pub use token::{TokenRejection, TokenRules};
+//! A caller and its roles.
 
 use std::time::Duration;
 
+use super::TokenRejection;
 use crate::engine::{Micros, PlayerId};
 use crate::ledger::HOUSE;
 
@@ -56,7 +38,6 @@ impl Role {
     ];
 
     /// Returns every role with its name.
-    #[doc(hidden)]
     pub fn every() -> impl Iterator<Item = (Role, &'static str)> {
         Role::ALL.into_iter().chain([(Role::TableManager, "table-manager")])
     }

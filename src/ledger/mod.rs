@@ -1,0 +1,15 @@
+//! Tracks who owns which chips. Chips move into and out of a wallet only in a transfer, and between seats only when
+//! a hand is settled (promise 2 in `docs/guarantees.md`).
+
+mod ids;
+mod results;
+mod transfers;
+
+pub use ids::{HandId, Seq, TableId};
+pub(crate) use internal::*;
+
+/// What the tests need beyond the public API.
+pub(crate) mod internal {
+    pub use super::results::{PlayerResult, results};
+    pub use super::transfers::{HOUSE, Transfer, TransferKind, transfer_of};
+}
