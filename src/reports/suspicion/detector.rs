@@ -58,6 +58,10 @@ impl PairTest {
     }
 }
 
+const fn is_testable(spots: usize) -> bool {
+    spots >= MIN_SPOTS
+}
+
 /// The suspicions against each pair.
 type SuspicionsByPair = BTreeMap<[u32; 2], Vec<(PairTest, Suspicion)>>;
 
@@ -136,14 +140,14 @@ impl Detector {
     fn count_testable_pairs(&self, min_magnitude: u8) -> usize {
         let counts =
             self.spots_by_pair().map(|spots| spots.iter().filter(|spot| spot.magnitude >= min_magnitude).count());
-        counts.filter(|&count| count >= MIN_SPOTS).count()
+        counts.filter(|&count| is_testable(count)).count()
     }
 
     /// Tests the pairs on the remaining heads-up spots. `tests` is the number of tests in the whole report.
     fn test_pairs_for_fraud(&self, min_magnitude: Option<u8>, tests: f64, found: &mut SuspicionsByPair) {
         let all_pairs: Vec<&[HeadsUpSpot]> = self.spots_by_pair().collect();
         let testable_pairs: Vec<&[HeadsUpSpot]> =
-            all_pairs.iter().copied().filter(|spots| spots.len() >= MIN_SPOTS).collect();
+            all_pairs.iter().copied().filter(|spots| is_testable(spots.len())).collect();
 
         for signal in FraudSignal::ALL {
             let model = Model::fit(signal, &all_pairs, self.ids.len());
@@ -170,7 +174,7 @@ impl Detector {
 
     /// Whether the player on this `side` of the pair has a net loss, measured either in chips or in small bets. With
     /// mixed stakes, the two measures can disagree.
-    fn has_net_loss(&self, spots: &[HeadsUpSpot], side: usize) -> bool {
+    pub(super) fn has_net_loss(&self, spots: &[HeadsUpSpot], side: usize) -> bool {
         let chips = self.totals[&spots[0].pair()].lost;
         let bets = |side: usize| spots.iter().map(|spot| u64::from(spot.sides[side].lost)).sum::<u64>();
         chips[side] > chips[1 - side] || bets(side) > bets(1 - side)

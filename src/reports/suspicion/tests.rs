@@ -6,10 +6,10 @@
 
 use prost::Message;
 
-use super::Kind;
 use super::conduct::{BET, CALL, CHECK, FOLD, RAISE, STREET, TIME_OUT};
 use super::heads_up::{HeadsUpSpot, SITUATIONS};
 use super::signal::FraudSignal;
+use super::{Detector, Kind};
 use crate::engine::Street;
 use crate::ledger::HandId;
 use crate::reports::facts::Facts;
@@ -17,7 +17,8 @@ use crate::reports::facts::Facts;
 const SMALL_BET: i64 = 10;
 /// The numbers that the detector has assigned to the players `a` to `h`.
 const NUMBERS: [u32; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
-/// The field number of the chip flows in the stored facts.
+/// The field numbers of the players and of the chip flows in the stored facts.
+const PLAYERS_TAG: u32 = 1;
 const FLOWS_TAG: u32 = 3;
 
 const CHECKED_DOWN: &str = "a:2 b:3 | a:4 b:5 a:check b:check";
@@ -242,4 +243,34 @@ fn each_signal_has_its_kind_and_its_text() {
     let actual = FraudSignal::ALL.map(|signal| (signal.kind(), signal.sides_to_test(), signal.describe("ann", "bob")));
 
     assert_eq!(actual, expected.map(|(kind, sides, text)| (kind, sides, text.to_owned())));
+}
+
+/// Returns a detector that has seen these hands of `a` and `b`, each with its chip flow, and their spots.
+fn detector_after(flows: &[[u64; 3]]) -> (Detector, Vec<HeadsUpSpot>) {
+    let (mut detector, mut spots) = (Detector::default(), Vec::new());
+    for flow in flows {
+        let mut bytes = facts(CHECKED_DOWN, &[*flow]).encode_to_vec();
+        prost::encoding::string::encode(PLAYERS_TAG, &"a b".to_owned(), &mut bytes);
+        let facts = Facts::decode(&bytes[..]).expect("facts");
+        detector.add_hand(HandId([1; 16]), &facts);
+        spots.push(find_spot(&facts, &NUMBERS[..2]).expect("a spot"));
+    }
+    (detector, spots)
+}
+
+#[test]
+fn pair_is_tested_from_its_tenth_spot_on() {
+    let tested = |spots| detector_after(&vec![[0, 1, 10]; spots]).0.into_verdict().tested_pairs;
+
+    assert_eq!([tested(9), tested(10)], [0, 1]);
+}
+
+#[test]
+fn equal_losses_are_no_net_loss() {
+    // Each case has the chips that `a` lost and won, and whether each player has a net loss.
+    for (lost, won, expected) in [(50, 50, [false, false]), (51, 50, [true, false]), (50, 51, [false, true])] {
+        let (detector, spots) = detector_after(&[[0, 1, lost], [1, 0, won]]);
+
+        assert_eq!([0, 1].map(|side| detector.has_net_loss(&spots, side)), expected, "{lost} and {won}");
+    }
 }

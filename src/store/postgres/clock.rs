@@ -74,4 +74,14 @@ mod tests {
             assert_eq!(slow.is_better_than(last), is_used, "{minutes} minutes");
         }
     }
+
+    #[tokio::test(start_paused = true)]
+    async fn database_is_assumed_to_read_its_clock_halfway_through_the_round_trip() {
+        let (clock, round_trip) = (Clock::default(), Stopwatch::start());
+        tokio::time::sleep(Duration::from_millis(300)).await;
+
+        clock.set_from_database_time(Micros(1_000_000), round_trip);
+
+        assert_eq!(clock.now(), Some(Micros(1_150_000)));
+    }
 }

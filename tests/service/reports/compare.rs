@@ -160,9 +160,19 @@ async fn check_sessions(client: &mut Client, expected: &Expected, player: &str) 
     if let Some(newest) = found.first() {
         let start_time = newest.start_time;
         let at = micros(newest.start_time);
-        let request = pb::ListSessionsRequest { start_time, end_time: start_time, ..request };
+        let request = pb::ListSessionsRequest { start_time, end_time: start_time, ..request.clone() };
         let earlier = found[1..].iter().filter(|it| it.end_time.is_none() || micros(it.end_time) >= at);
         assert!(pages!(client.list_sessions(request)).iter().flat_map(|page| &page.sessions).eq(earlier));
+    }
+
+    // A period that starts as a session ends still has it, but one that starts a microsecond later does not.
+    if let Some(ended) = found.iter().find(|it| it.end_time.is_some()) {
+        for (later, is_listed) in [(0, true), (1, false)] {
+            let start_time = Some(timestamp(micros(ended.end_time) + later));
+            let request = pb::ListSessionsRequest { start_time, ..request.clone() };
+            let pages = pages!(client.list_sessions(request));
+            assert_eq!(pages.iter().any(|page| page.sessions.contains(ended)), is_listed);
+        }
     }
 
     for session in &mut found {

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::{HandResponse, SettingsUpdate};
-use razz_dealer::internal::engine::{Action, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
+use razz_dealer::internal::engine::{Action, Clock, Currency, Level, Micros, TableCommand, TableSettings, Tournament};
 
 use super::room::{Room, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player};
 use super::{turn_order, with_clock};
@@ -161,4 +161,21 @@ async fn next_deal_uses_settings_changed_via_other_dealer() {
     play_actions(&mut room, seen, &FOLD_TO_BRING_IN).await;
 
     assert_eq!(room.hand().await.view.number, 2);
+}
+
+#[tokio::test]
+async fn hand_without_a_clock_is_settled_by_another_dealer_that_has_seen_it_idle() {
+    let mut settings = super::room::settings();
+    (settings.hand.clock, settings.hand.settle_after_ms) = (Clock::default(), 5_000);
+    let mut room = Room::new(settings, TWO_DEALERS, THREE_PLAYERS).await;
+    room.deal().await;
+    room.wait(60_000).await;
+
+    // The hand advances and becomes overdue again between two searches of the second dealer.
+    room.fold_out().await;
+    room.kill_dealer(0);
+    room.pause(60_000);
+    room.wait(60_000).await;
+
+    assert_eq!(room.store.data().ended.len(), 1);
 }

@@ -6,6 +6,7 @@ use razz_dealer::internal::dealer::DealerError;
 use razz_dealer::internal::engine::{Action, TableCommand};
 use razz_dealer::internal::store::{Heartbeat, StoreError};
 
+use super::idle::{SIT_OUT_LIMIT_MS, freed_seats, sit_out, with_sit_out_limit};
 use super::room::{ONE_DEALER, Room, TABLE, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TWO_DEALERS, player, settings};
 use super::turn_order;
 
@@ -115,4 +116,23 @@ async fn dealer_without_a_running_clock_makes_no_probe() {
     room.wait(TURN_MS).await;
 
     assert_eq!(room.store.data().next_probe_ms, 1);
+}
+
+#[tokio::test]
+async fn later_tasks_of_a_table_wait_after_one_has_failed_in_an_outage() {
+    let mut room = Room::new(with_sit_out_limit(), ONE_DEALER, THREE_PLAYERS).await;
+    for seat in [1, 2] {
+        room.change(sit_out(seat, true)).await;
+    }
+    room.wait(SIT_OUT_LIMIT_MS - 500).await;
+    let before = room.store.data().attempted_commits;
+
+    room.store.data().rejects_commits = true;
+    room.pause(500);
+    room.dealer(0).do_due().await;
+    assert_eq!(room.store.data().attempted_commits - before, 1, "both seats are due, but only one is tried");
+
+    room.store.data().rejects_commits = false;
+    room.wait(2 * SIT_OUT_LIMIT_MS).await;
+    assert_eq!(freed_seats(&room).len(), 2);
 }

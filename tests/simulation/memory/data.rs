@@ -66,6 +66,8 @@ pub struct Data {
     pub is_down: bool,
     /// Whether commits fail, although reads work.
     pub rejects_commits: bool,
+    /// The number of commits, including those that failed.
+    pub attempted_commits: u64,
     /// How many milliseconds the next trial commit takes.
     pub next_probe_ms: i64,
     /// The clock of the database, in microseconds since 1970.

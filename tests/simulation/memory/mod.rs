@@ -266,6 +266,7 @@ impl Store for MemoryStore {
         }
 
         let mut data = self.data();
+        data.attempted_commits += 1;
         data.commit(epoch, &commit)?;
         if let Some(unconfirmed) = &mut data.unconfirmed {
             *unconfirmed += 1;

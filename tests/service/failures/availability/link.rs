@@ -139,6 +139,37 @@ async fn idle_sessions_make_room_for_a_writer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn busy_sessions_make_room_for_a_writer() {
+    const READS: usize = 32;
+    let fleet = Fleet::create().await;
+    let options = ["--database-wait-ms", "30000", "--database-connections", "8"];
+    let dealer = fleet.serve_with(&fleet.database.dealer_url(), &options);
+    let mut client = dealer.client().await;
+
+    // Every reader waits for the lock.
+    let mut owner = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
+    sqlx::raw_sql("BEGIN; LOCK wallets").execute(&mut owner).await.expect("locked");
+    for mut client in vec![client.clone(); READS] {
+        let read = pb::GetWalletRequest { player_id: "ann".to_owned(), ..Default::default() };
+        tokio::spawn(async move { client.wallets.get_wallet(read).await });
+    }
+    let are_busy = "count(*) >= 8 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'dealer'";
+    wait_until(&fleet.database.owner_url(), are_busy).await;
+    run(&Database::server_url(), &format!("ALTER DATABASE {} CONNECTION LIMIT 8", fleet.database.name())).await;
+
+    // This command reads nothing, so its login is refused while the lock is held.
+    let create = SixMaxTable::new(1, 1_000, HOUR_MS).setup_requests().remove(0);
+    let unlock = async {
+        sleep(Duration::from_millis(500)).await;
+        owner.close().await.expect("unlocked");
+    };
+    let (created, ()) = tokio::join!(create.send(&mut client), unlock);
+
+    created.expect("the first attempt waits for a reader");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn addresses_of_two_databases_on_one_server_are_refused() {
     let live = Database::create().await;

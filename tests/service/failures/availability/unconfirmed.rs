@@ -5,7 +5,9 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use razz_dealer::internal::client::Client;
-use razz_dealer::internal::engine::Action;
+use razz_dealer::internal::engine::{Action, PlayerId};
+use razz_dealer::internal::store::Store;
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, ServeProcess};
@@ -299,6 +301,32 @@ async fn idle_dealer_follows_its_address_to_the_new_primary() {
     assert_error(&end, STREAM_CLOSED);
     let is_current = async || room.table.get_hand(&mut client, "").await.is_ok_and(|hand| hand.seq == acted.seq);
     eventually("the action on the new primary", is_current).await;
+}
+
+/// The old primary keeps responding on the open connections, while a burst of reads opens new ones.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn reads_never_mix_two_servers_after_the_address_has_moved() {
+    const BURST: usize = 8;
+    let mut room = Room::start().await;
+    let relay = Relay::start(host_and_port(room.pair.first.url())).await;
+    let urls = vec![relay.proxied_url(&room.primary_url())];
+    let store = PostgresStore::open(PostgresSettings { urls, ..room.pair.fleet.database.settings() }).await;
+    let store = store.expect("a store");
+    let wallet = PlayerId::new(&player(1)).expect("an id");
+    let read_burst = async || -> Vec<i64> {
+        let reads = join_all((0..BURST).map(|_| store.wallet(&wallet))).await;
+        reads.into_iter().flatten().map(|(_, wallet)| wallet.balance).collect()
+    };
+    room.promote_standby();
+    room.pair.fleet.serve().client().await.wallets.deposit(deposit(1, 1)).await.expect("only on the new primary");
+    store.wallet(&wallet).await.expect("a connection to the old primary");
+
+    relay.redirect(host_and_port(room.pair.second.url()));
+    eventually("a read from the new primary", async || read_burst().await.contains(&(BALANCE + 1))).await;
+
+    assert!(!read_burst().await.contains(&BALANCE));
+    store.close().await;
 }
 
 /// Each empty commit writes one message to the write-ahead log. No other test shares this server.

@@ -1,14 +1,19 @@
 //! Tests that one CLI command shows an auditor who folded a hand or moved chips, even if the dealer acted on that
 //! caller's behalf.
 
+use std::sync::Arc;
+
 use prost_types::Duration;
+use razz_dealer::internal::dealer::Dealer;
 use razz_dealer::internal::engine::{Action, Cut};
-use razz_dealer::internal::fairness::pledge_of;
+use razz_dealer::internal::fairness::{SealingKey, pledge_of};
+use razz_dealer::internal::grpc::Incoming;
 use razz_dealer::internal::identity::Role;
+use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use support::requests::{self as ask, ONE_HOUR, TABLE, fresh_id, player};
 use support::test_dealer::TestDb;
-use support::test_server::TestServer;
+use support::test_server::{TestServer, seeded_decks};
 use support::wait::eventually;
 
 use super::{
@@ -116,6 +121,29 @@ async fn lost_seat_is_attributed_to_whoever_requested_the_sit_out() {
     assert_prints(&server, &show, &["player-1 runs out of time", "[by the dealer]"]);
     assert_prints(&server, "transfers --player player-1", &["cash_out", INDIRECT]);
     server.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn request_in_the_same_microsecond_as_the_fold_is_found_as_its_cause() {
+    let store = TestDb::sqlite().store().await;
+    let stopped_clock = World::scripted(1_750_000_000_000_000, 0, 1);
+    let dealer = Dealer::new(Arc::clone(&store), stopped_clock, SealingKey::new([1; 32]), seeded_decks(1));
+    let mut server = TestServer::serve(store, Arc::new(dealer), Incoming::from).await;
+    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
+    let hand = server.deal().await;
+    let seat = hand.turn.as_ref().expect("a turn").seat;
+
+    let remove = pb::LeaveSeatRequest { after_hand: true, ..ask::leave_seat(seat) };
+    server.client.tables.leave_seat(remove).await.expect("removed");
+    while server.dealer.do_due().await > 0 {}
+    server.client.dealer.void_hand(ask::void(&hand.hand_id, "over")).await.expect("voided");
+
+    let request = pb::GetHandHistoryRequest { hand_id: hand.hand_id, ..Default::default() };
+    let events = server.client.histories.get_hand_history(request).await.expect("a history").into_inner().events;
+    let acted = events.into_iter().find(|event| event.r#type() == pb::GameEventType::Acted).expect("an action");
+    let actor = acted.actor.expect("an actor");
+    assert_eq!((actor.r#type(), actor.indirect), (pb::ActorType::Caller, true));
+    server.stop().await;
 }
 
 async fn check_sit_out_cause(db: TestDb) {

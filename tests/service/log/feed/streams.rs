@@ -29,7 +29,7 @@ async fn feed_opened_with_from_now_skips_existing_entries(db: &TestDb) {
     assert_eq!(first.entries, []);
 
     server.deposit(2, 7).await;
-    let entries = reader.read_until(2).await;
+    let entries = reader.next_message().await.expect("the new entry, before any heartbeat").entries;
     assert!(matches!(&entries[..], [pb::LogEntry { kind: Some(Kind::Transfer(it)), .. }] if it.amount == 7));
 
     // A platform can always set `from_now`, because a resume token takes precedence.

@@ -119,4 +119,14 @@ mod tests {
             assert_eq!((used.await.ok(), took.elapsed().as_secs()), (expected, seconds), "{servers:?}");
         }
     }
+
+    /// A Unix socket has no address, and neither has a name that could not be resolved again.
+    #[tokio::test(start_paused = true)]
+    async fn slow_login_without_any_address_is_awaited() {
+        let (servers, delay) = (&[Server::Works(9)], Duration::from_secs(1));
+
+        let used = connect_to_any_address(connect(servers, 0), async { Vec::new() }, |_| connect(servers, 1), delay);
+
+        assert_eq!(used.await.ok(), Some(0));
+    }
 }
