@@ -137,7 +137,6 @@ pub mod tlog {
 }
 
 pub mod world {
-    pub use crate::world::internal::*;
     pub use crate::world::*;
 
     pub mod test_timeouts {

@@ -1,7 +1,6 @@
 //! The clock and the source of randomness. Other modules must get the time and random bytes from here.
 
 pub(crate) mod panics;
-mod stopwatch;
 pub(crate) mod test_timeouts;
 
 use std::fmt;
@@ -11,13 +10,6 @@ use std::time::{Duration, SystemTime};
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::{Rng, SeedableRng};
-
-pub(crate) use internal::*;
-
-/// What the tests need beyond the public API.
-pub(crate) mod internal {
-    pub use super::stopwatch::Stopwatch;
-}
 
 /// A clock and a source of randomness. Clones share both.
 #[derive(Clone)]
@@ -133,6 +125,26 @@ impl fmt::Debug for World {
             Entropy::Scripted { .. } => "World(scripted)",
             Entropy::Failing => "World(without entropy)",
         })
+    }
+}
+
+/// Measures elapsed time with a monotonic clock, so changes to the wall clock do not affect it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+// Uses tokio's clock, so that it stays consistent with timers in tests that pause time.
+pub struct Stopwatch(tokio::time::Instant);
+
+impl Stopwatch {
+    /// Starts a new stopwatch.
+    #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
+    pub fn start() -> Stopwatch {
+        Stopwatch(tokio::time::Instant::now())
+    }
+
+    /// Returns the time since the stopwatch was started.
+    #[expect(clippy::disallowed_methods, reason = "this is the one place that reads the clock")]
+    pub fn elapsed(&self) -> Duration {
+        self.0.elapsed()
     }
 }
 

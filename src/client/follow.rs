@@ -61,7 +61,7 @@ impl TableUpdate for EventTimes {
 /// Streams a table's updates as `as_player` sees them, or the public view if `as_player` is empty. Must be called
 /// within a Tokio runtime. Drop the receiver to stop.
 ///
-/// An error with [`FailedCall::again`] set reports an interruption. It is sent once per interruption, not once per
+/// An error with `FailedCall::again` set reports an interruption. It is sent once per interruption, not once per
 /// retry. The stream then resumes where it stopped, without gaps or duplicates. Any other error ends the stream.
 pub fn follow(
     client: &Client,

@@ -43,6 +43,9 @@ pub(crate) enum Proof {
 
 impl ProofFile {
     /// Reads the text of a proof file.
+    ///
+    /// # Errors
+    /// If the text is not a proof file.
     pub fn read(text: &str) -> Result<ProofFile, InvalidProofFile> {
         parse_with_limits(text).and_then(ProofFile::from_value).map_err(|FormatError(why)| InvalidProofFile(why))
     }
@@ -65,6 +68,9 @@ impl ProofFile {
     }
 
     /// Verifies the proof against the hand ID and the deck root that the file itself states.
+    ///
+    /// # Errors
+    /// If the proof is false.
     pub fn verify(&self) -> Result<(), ProofError> {
         match &self.proof {
             Proof::Card { revealed, path } => {

@@ -23,6 +23,7 @@ pub struct KnownLeaf {
 /// Fields without a comment have the same meaning as in [`super::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are columns")]
+#[expect(missing_docs, reason = "the fields are named after the columns")]
 pub struct TableColumns {
     /// The sequence number of the record that the columns were copied from.
     pub seq: i64,
@@ -52,6 +53,7 @@ pub struct TableColumns {
 
 /// The columns of a hand that are audited because exports and timers find the hand by them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the fields are named after the columns")]
 pub struct HandColumns {
     pub hand: Uuid,
     pub number: i64,

@@ -34,9 +34,9 @@ enum IfDealtIn {
 }
 
 impl Table {
-    /// Returns the event that a platform's command causes, or `None` if nothing changes. A request to sit out produces an
-    /// event even if the player is already sitting out. The request is then stored, so a late retry cannot undo a later
-    /// change.
+    /// Returns the event that a platform's command causes, or `None` if nothing changes. A request to sit out produces
+    /// an event even if the player is already sitting out. The request is then stored, so a late retry cannot undo a
+    /// later change.
     ///
     /// # Errors
     /// Returns a [`Rejection`] if the command conflicts with the seated players or an open hand.

@@ -101,6 +101,7 @@ impl Style {
     }
 
     /// Returns this style with random variation for one session. Occasionally the player is on tilt.
+    #[must_use]
     pub fn vary_for_session(self, random: &mut impl Rng) -> Style {
         let tilt = if random.random_bool(0.05) { 0.3 } else { 0.0 };
         let mut vary = |habit: f64| (habit + tilt + random.random_range(-0.1..0.1)).clamp(0.0, 1.0);
@@ -109,6 +110,7 @@ impl Style {
 
     /// Adapts this style to an opponent. A skilled player calls an aggressive opponent more often, and bets more often
     /// against a tight one.
+    #[must_use]
     pub fn adapt_to(self, other: Style) -> Style {
         let adapt = |habit: f64, by: f64| (habit + 0.4 * self.skill * by).clamp(0.0, 1.0);
         let looseness = adapt(self.looseness, other.aggression - 0.5);
