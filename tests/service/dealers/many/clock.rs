@@ -118,7 +118,8 @@ async fn wait_for_settlement(client: &mut Client, hand_id: &str) -> Vec<GameEven
 async fn r38_r40_each_turn_times_out_once_after_dealer_is_killed() {
     let fleet = Fleet::create().await;
     // Stop the first dealer from storing anything after the deal, so that the timing of the kill does not matter.
-    let only_deals = "ALTER TABLE hand_records ADD CHECK (seq = 1 OR current_setting('application_name') <> 'dying')";
+    let only_deals =
+        "ALTER TABLE hand_records ADD CHECK (seq = 1 OR current_setting('application_name') <> 'dying') NOT VALID";
     support::database::run(&fleet.database.owner_url(), only_deals).await;
     let url = fleet.database.dealer_url();
     let separator = if url.contains('?') { '&' } else { '?' };
