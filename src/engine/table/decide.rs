@@ -22,6 +22,9 @@ pub(crate) enum CallerKind {
     Player,
     /// The platform, whose requests the player cannot override.
     Platform,
+    /// A program that uses the engine alone. It may do what the platform may, but a player can undo its request to
+    /// leave.
+    Unspecified,
 }
 
 /// What to do if a player is to leave the table while they are dealt into the open hand.
@@ -34,14 +37,14 @@ enum IfDealtIn {
 }
 
 impl Table {
-    /// Returns the event that a platform's command causes, or `None` if nothing changes. A request to sit out produces
+    /// Returns the event that a table command causes, or `None` if nothing changes. A request to sit out produces
     /// an event even if the player is already sitting out. The request is then stored, so a late retry cannot undo a
     /// later change.
     ///
     /// # Errors
     /// Returns a [`Rejection`] if the command conflicts with the seated players or an open hand.
     pub fn decide(&self, command: &TableCommand, now: Micros) -> Result<Option<TableEvent>, Rejection> {
-        self.decide_for_caller(CallerKind::Platform, command, Now { at: now, set_at: now })
+        self.decide_for_caller(CallerKind::Unspecified, command, Now { at: now, set_at: now })
     }
 
     /// Like [`Table::decide`], but applies the restrictions for the given kind of caller.
@@ -217,7 +220,7 @@ impl Table {
         match (if_dealt_in, caller) {
             (IfDealtIn::Refuse, _) => Err(Rejection::StillDealtIn { seat, hand: self.hands }),
             (IfDealtIn::Fold, CallerKind::Platform) => Ok(TableEvent::Removed { seat }),
-            (IfDealtIn::Fold, CallerKind::Player) => Ok(TableEvent::LeavesAfterHand { seat }),
+            (IfDealtIn::Fold, CallerKind::Player | CallerKind::Unspecified) => Ok(TableEvent::LeavesAfterHand { seat }),
             (IfDealtIn::PlayOn, _) if is_removed => Err(Rejection::Removed),
             (IfDealtIn::PlayOn, _) => Ok(TableEvent::LeavesAfterPlay { seat, removed: caller == CallerKind::Platform }),
         }
