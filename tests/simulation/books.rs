@@ -31,6 +31,8 @@ const HOUR: i64 = 3_600_000_000;
 const START: i64 = 1_761_264_000_000_000;
 const ZONES: [&str; 3] = ["Europe/Berlin", "America/New_York", "Asia/Kathmandu"];
 const RECORDS: u64 = 3_000;
+/// How many seeds are tried for a run that has every case.
+const MAX_RUNS: usize = 20;
 const PERIODS_PER_CURRENCY: usize = 12;
 const REPLAYS_PER_CURRENCY: usize = 3;
 
@@ -50,7 +52,9 @@ struct Entry {
 
 async fn books_of_random_periods_equal_the_sum_of_the_records(db: &TestDb) {
     let seed = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
-    let run = std::thread::spawn(move || play_for_days(seed)).join().expect("a run");
+    let mut runs = (seed..).take(MAX_RUNS).map(play_for_days);
+    let run = std::thread::spawn(move || runs.find(|run| has_voided_and_open_hands(&run.data())));
+    let run = run.join().expect("the runs").expect("a run with a voided hand and an open one");
     let mut entries = transfer_entries(&run.data());
     entries.extend(hand_entries(&run.data()));
     let mut server = serve_copy(db, &run).await;
@@ -122,12 +126,18 @@ fn transfer_entries(data: &Data) -> Vec<Entry> {
     .collect()
 }
 
+fn has_voided_and_open_hands(data: &Data) -> bool {
+    let has_voided = data.hands.values().any(|hand| {
+        let last = HandRecord::decode(&hand.records.last().expect("a record").record.bytes).expect("a record");
+        matches!(last.events.last(), Some(Event::HandVoided { .. }))
+    });
+    has_voided && data.ended.len() < data.hands.len()
+}
+
 fn hand_entries(data: &Data) -> Vec<Entry> {
     let mut entries = Vec::new();
-    let mut voided = 0;
     for hand in data.ended.iter().map(|id| &data.hands[id]) {
         let last = HandRecord::decode(&hand.records.last().expect("a record").record.bytes).expect("a record");
-        voided += usize::from(matches!(last.events.last(), Some(Event::HandVoided { .. })));
         entries.extend(hand.results.iter().map(|result| Entry {
             at: last.origin.at.0,
             currency: data.tables[&hand.table].currency.to_string(),
@@ -137,8 +147,6 @@ fn hand_entries(data: &Data) -> Vec<Entry> {
             ..Entry::default()
         }));
     }
-
-    assert!(voided > 0 && data.ended.len() < data.hands.len(), "the run needs a voided hand and an open one");
     entries
 }
 
