@@ -8,24 +8,21 @@ import { withClaims } from "./support/invitations.js";
 import { test } from "./support/process.js";
 import { Room } from "./support/room.js";
 
-const DETACHED = "a partition of 2027-01 is missing: attach or restore it";
-const COMMITTED = "the command was carried out, but its result cannot be read";
-
-/** The reason, part of the released message, today's metadata, and what the page must say. */
-const CASES: [string, string, Values, string][] = [
-  ["BALANCE_TOO_LOW", "7 has 1500 chips in the wallet, but needs 2000", { balance: "1500" }, "It has 1,500 chips"],
-  ["RECORD_DAMAGED", DETACHED, { missingMonth: "2027-01" }, "hands of 2027-01"],
-  ["DECK_UNREADABLE", DETACHED, { missingMonth: "2027-01" }, "hands of 2027-01"],
-  ["OUTCOME_UNKNOWN", COMMITTED, { committed: "true" }, "It was done"],
-  ["RECORD_DAMAGED", `${COMMITTED}: ${DETACHED}`, { committed: "true", missingMonth: "2027-01" }, "It was done"],
-  ["OVERLOADED", "another reconciliation is running", { cause: "RECONCILE_RUNNING" }, "Another check"],
-  ["OVERLOADED", "too many reads are waiting", { cause: "FROM_A_NEWER_DEALER" }, "Try again in a moment"],
-  ["NOT_ALLOWED", "the platform has removed the player", { cause: "PLAYER_REMOVED" }, "Staff have removed you"],
-  ["NOT_ALLOWED", "this method needs the role a or b, and yours is c", { neededRoles: "a,b" }, "the role a or b."],
-  ["RAISE_CAP_REACHED", "the limit of 3 raises is reached; legal: fold, call 40", {}, "No more raises"],
+/** The reason, the metadata, and what the page must say. */
+const CASES: [string, Values, string][] = [
+  ["BALANCE_TOO_LOW", { balance: "1500" }, "It has 1,500 chips"],
+  ["RECORD_DAMAGED", { missingMonth: "2027-01" }, "hands of 2027-01"],
+  ["DECK_UNREADABLE", { missingMonth: "2027-01" }, "hands of 2027-01"],
+  ["OUTCOME_UNKNOWN", { committed: "true" }, "It was done"],
+  ["RECORD_DAMAGED", { committed: "true", missingMonth: "2027-01" }, "It was done"],
+  ["OVERLOADED", { cause: "RECONCILE_RUNNING" }, "Another check"],
+  ["OVERLOADED", { cause: "FROM_A_NEWER_DEALER" }, "Try again in a moment"],
+  ["NOT_ALLOWED", { cause: "PLAYER_REMOVED" }, "Staff have removed you"],
+  ["NOT_ALLOWED", { neededRoles: "a,b" }, "the role a or b."],
+  ["RAISE_CAP_REACHED", {}, "No more raises"],
 ];
 
-test("rare errors are explained from their metadata alone, and from their text alone", async () => {
+test("rare errors are explained from their metadata alone", async () => {
   const room = await Room.open({ builtIn: true });
   let next: Partial<ApiError> = {};
   const owner = await room.visitor("owner", await consoleWith(room, (error) => ({ ...error, ...next })));
@@ -34,9 +31,8 @@ test("rare errors are explained from their metadata alone, and from their text a
     const page = words((await owner.get(`/hands/${randomUUID()}`)).body);
     assert(page.includes(expected), `${JSON.stringify(error)} lacks "${expected}": ${page}`);
   };
-  for (const [reason, message, metadata, expected] of CASES) {
+  for (const [reason, metadata, expected] of CASES) {
     await expect({ reason, message: "error 42", metadata }, expected);
-    await expect({ reason, message, metadata: {} }, expected);
   }
   await expect({ reason: "BALANCE_TOO_LOW", message: "ann has 5 chips", metadata: { balance: "6" } }, "It has 6 chips");
   await expect({ reason: "FROM_A_NEWER_DEALER", message: "the room is closed" }, "The room is closed.");

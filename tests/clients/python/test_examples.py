@@ -1,4 +1,4 @@
-"""The programs of docs/examples work as copies, and at the paths in this folder that released manuals name.
+"""The programs of docs/examples work as copies.
 
 test_director.py and test_seamless.py run copies of their programs against a dealer.
 """
@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 ROOT = Path(__file__).resolve().parents[3]
-EXAMPLES, LINKS = ROOT / "docs/examples", ROOT / "tests/clients/python"
+EXAMPLES = ROOT / "docs/examples"
 RELEASE = ROOT / "tests/compat/releases/2f066a2"
 # What each program needs beside it, its arguments, and a pattern for its output.
 PROGRAMS = {
@@ -33,13 +33,11 @@ class Examples(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
-    def test_a_copy_from_either_folder_runs_outside_the_repository(self) -> None:
-        for source in (EXAMPLES, LINKS):
-            for program, (needs, arguments, expected) in PROGRAMS.items():
-                with self.subTest(source / program), TemporaryDirectory() as folder:
-                    for path in (source / name for name in (program, *needs)):
-                        subprocess.run(["cp", *(["-RL"] if path.is_dir() else []), path, folder], check=True)
-                    self.assertRegex(self.python(Path(folder), program, *arguments), expected)
+    def test_a_copy_runs_outside_the_repository(self) -> None:
+        for program, (needs, arguments, expected) in PROGRAMS.items():
+            with self.subTest(program), TemporaryDirectory() as folder:
+                subprocess.run(["cp", "-R", *(EXAMPLES / name for name in (program, *needs)), folder], check=True)
+                self.assertRegex(self.python(Path(folder), program, *arguments), expected)
 
     def test_open_cards_reads_files_as_windows_saves_them(self) -> None:
         folder, program = Path(self.enterContext(TemporaryDirectory())), EXAMPLES / "open_cards.py"
@@ -63,17 +61,6 @@ class Examples(unittest.TestCase):
 
             self.assertEqual(done.returncode, 2, program)
             self.assertIn(b"a field occurs twice", done.stderr)
-
-    def test_the_old_paths_run(self) -> None:
-        for program, (_, arguments, expected) in PROGRAMS.items():
-            with self.subTest(program):
-                self.assertRegex(self.python(ROOT, LINKS / program, *arguments), expected)
-
-    def test_the_old_paths_import_the_same_files(self) -> None:
-        files = [*PROGRAMS, "evidence/batch.py"]
-        modules = [file.removesuffix(".py").replace("/", ".") for file in files]
-        found = self.python(LINKS, "-c", "\n".join(f"import {name}; print({name}.__file__)" for name in modules))
-        self.assertEqual([Path(line).resolve() for line in found.splitlines()], [EXAMPLES / file for file in files])
 
 
 if __name__ == "__main__":

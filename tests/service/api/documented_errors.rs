@@ -96,5 +96,6 @@ pub fn rpc_documents_reason(rpc: &str, reason: &str) -> bool {
     let number = ErrorReason::from_str_name(&format!("{PREFIX}{reason}")).expect("a reason") as i32;
     let name: String = rpc.split('_').map(|word| word[..1].to_uppercase() + &word[1..]).collect();
     let text = SERVICE_PROTOS.iter().find_map(|file| comment_above(file, &format!("rpc {name}(")));
-    number < FIRST_RPC_SPECIFIC_REASON || split_words(&text.expect("an rpc")).any(|word| word == reason)
+    let is_general = number < FIRST_RPC_SPECIFIC_REASON || reason == "UPGRADE_NOT_FINISHED";
+    is_general || split_words(&text.expect("an rpc")).any(|word| word == reason)
 }

@@ -9,7 +9,7 @@ use razz_dealer::internal::dealer::{PLAYER, RequestContext};
 use razz_dealer::internal::engine::{PlayerId, TableCommand};
 use razz_dealer::internal::identity::Role;
 use razz_dealer::internal::ledger::TableId;
-use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore, migrate};
+use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, TableChangeType as Type};
 use support::command::OutputWithTimeout;
@@ -183,7 +183,7 @@ async fn feed_includes_records_that_predate_the_log(db: &TestDb) {
         let dump = unpack("postgres/database.sql.gz");
         database::run(&url, "DROP SCHEMA public CASCADE; CREATE SCHEMA public").await;
         database::run(&url, str::from_utf8(&dump).expect("SQL")).await;
-        migrate(&PostgresSettings::new(&url)).await.expect("migrated");
+        assert_eq!(support::command::run(&["migrate", "--finish", "--database", &url]).code, Some(0));
         Arc::new(PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store"))
     } else {
         std::fs::write(db.url(), unpack("sqlite/database.db.gz")).expect("written");
