@@ -106,13 +106,6 @@ impl Dealer {
     }
 
     fn with_state(state: state::State) -> Dealer {
-        if state.store.parts().staff.is_none() {
-            tracing::warn!(
-                "this store has no staff records, so the dealer ignores revoked tokens and stops of play: a wrapper \
-                 of `Store` must forward `parts`"
-            );
-        }
-
         let log = Arc::new(Log::new(Arc::clone(&state.store), Vec::new()));
         Dealer {
             reports: Reports::new(Arc::clone(&log)),

@@ -28,7 +28,6 @@ mod tables;
 mod toggles;
 mod unconfirmed;
 mod watch;
-mod wrapped_store;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -59,8 +59,6 @@ pub struct FaultyStore {
     pub clock_offset: AtomicI64,
     /// The table for which reads return `StoreError::Corrupt`.
     pub corrupt_table: OnceLock<TableId>,
-    /// Whether to hide the store's parts, like a wrapper that does not forward them.
-    pub hides_parts: AtomicBool,
     /// Whether `Store::confirm` fails, as it does without a standby.
     pub rejects_confirmations: AtomicBool,
 }
@@ -82,7 +80,6 @@ impl FaultyStore {
             end_commits: AtomicU64::new(0),
             clock_offset: AtomicI64::new(0),
             corrupt_table: OnceLock::new(),
-            hides_parts: AtomicBool::new(false),
             rejects_confirmations: AtomicBool::new(false),
         }
     }
@@ -292,10 +289,6 @@ impl Store for FaultyStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        if self.hides_parts.load(Ordering::Relaxed) {
-            return Parts::default();
-        }
-
         let mut parts = self.store.parts();
         parts.catch_up = parts.catch_up.and(Some(self));
         parts
