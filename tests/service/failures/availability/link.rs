@@ -35,10 +35,14 @@ struct Room {
 
 impl Room {
     async fn start() -> Room {
+        Room::start_with(&[]).await
+    }
+
+    async fn start_with(options: &[&str]) -> Room {
         let fleet = Fleet::create().await;
         let url = fleet.database.dealer_url();
         let relay = Relay::start(host_and_port(&url)).await;
-        let dealer = fleet.serve_with(&relay.proxied_url(&url), &[]);
+        let dealer = fleet.serve_with(&relay.proxied_url(&url), options);
         let mut client = dealer.client().await;
         let mut table = SixMaxTable::new(1, 1_000, HOUR_MS);
         set_up_table(&mut client, &mut table).await;
@@ -142,10 +146,10 @@ async fn idle_sessions_make_room_for_a_writer() {
 #[ignore = "needs Postgres and spare CPU time: tests/run"]
 async fn busy_sessions_make_room_for_a_writer() {
     const READS: usize = 32;
-    let fleet = Fleet::create().await;
-    let options = ["--database-wait-ms", "30000", "--database-connections", "8"];
-    let dealer = fleet.serve_with(&fleet.database.dealer_url(), &options);
-    let mut client = dealer.client().await;
+    let mut room = Room::start_with(&["--database-wait-ms", "30000", "--database-connections", "8"]).await;
+    let mut client = room.dealer.client().await;
+    let act = room.table.act(&room.hand, Action::BringIn, "");
+    let fleet = &room.fleet;
 
     // Every reader waits for the lock.
     let mut owner = PgConnection::connect(&fleet.database.owner_url()).await.expect("the server");
@@ -154,19 +158,19 @@ async fn busy_sessions_make_room_for_a_writer() {
         let read = pb::GetWalletRequest { player_id: "ann".to_owned(), ..Default::default() };
         tokio::spawn(async move { client.wallets.get_wallet(read).await });
     }
-    let are_busy = "count(*) >= 8 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'dealer'";
+    let are_busy = "count(*) >= 4 FROM pg_locks JOIN pg_database ON pg_database.oid = database \
+                    WHERE datname = current_database() AND NOT granted";
     wait_until(&fleet.database.owner_url(), are_busy).await;
-    run(&Database::server_url(), &format!("ALTER DATABASE {} CONNECTION LIMIT 8", fleet.database.name())).await;
+    run(&Database::server_url(), &format!("ALTER DATABASE {} CONNECTION LIMIT 7", fleet.database.name())).await;
 
-    // This command reads nothing, so its login is refused while the lock is held.
-    let create = SixMaxTable::new(1, 1_000, HOUR_MS).setup_requests().remove(0);
+    // The first action needs a new session, whose login is refused while the lock is held.
     let unlock = async {
         sleep(Duration::from_millis(500)).await;
         owner.close().await.expect("unlocked");
     };
-    let (created, ()) = tokio::join!(create.send(&mut client), unlock);
+    let (acted, ()) = tokio::join!(act.send(&mut client), unlock);
 
-    created.expect("the first attempt waits for a reader");
+    acted.expect("the first attempt waits for a reader");
 }
 
 #[tokio::test(flavor = "multi_thread")]

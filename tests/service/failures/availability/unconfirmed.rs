@@ -307,7 +307,7 @@ async fn idle_dealer_follows_its_address_to_the_new_primary() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn reads_never_mix_two_servers_after_the_address_has_moved() {
-    const BURST: usize = 8;
+    const BURST: usize = 64;
     let mut room = Room::start().await;
     let relay = Relay::start(host_and_port(room.pair.first.url())).await;
     let urls = vec![relay.proxied_url(&room.primary_url())];
@@ -318,6 +318,9 @@ async fn reads_never_mix_two_servers_after_the_address_has_moved() {
         let reads = join_all((0..BURST).map(|_| store.wallet(&wallet))).await;
         reads.into_iter().flatten().map(|(_, wallet)| wallet.balance).collect()
     };
+    // Otherwise the old primary would stall, and the store would look for another server at once.
+    run(room.pair.first.url(), "ALTER SYSTEM SET synchronous_standby_names = ''").await;
+    run(room.pair.first.url(), "SELECT pg_reload_conf()").await;
     room.promote_standby();
     room.pair.fleet.serve().client().await.wallets.deposit(deposit(1, 1)).await.expect("only on the new primary");
     store.wallet(&wallet).await.expect("a connection to the old primary");
@@ -325,6 +328,8 @@ async fn reads_never_mix_two_servers_after_the_address_has_moved() {
     relay.redirect(host_and_port(room.pair.second.url()));
     eventually("a read from the new primary", async || read_burst().await.contains(&(BALANCE + 1))).await;
 
+    // Slow reads overlap, so that every open connection is used.
+    relay.delay(Duration::from_millis(10));
     assert!(!read_burst().await.contains(&BALANCE));
     store.close().await;
 }
