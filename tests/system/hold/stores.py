@@ -190,7 +190,12 @@ class PostgresStore:
             return Backup(method, path)
         if method == "template":
             with self.database.closed_to_logins():
-                return Backup(method, Path(self.create_database(template="razz").name))
+                copy = self.create_database(template="razz")
+            # After a refused login, a pooler refuses logins for a while, and a dealer that starts then exits.
+            if self.pooler:
+                url = self.url(is_pooled=True)
+                wait_until("the pooler logs in", lambda: run_program("psql", "--no-psqlrc", "-Atc", "SELECT 1", url))
+            return Backup(method, Path(copy.name))
 
         path = self.copy_cluster()
         if method == "pitr":
