@@ -203,7 +203,9 @@ class PostgresStore:
             self.primary.run_sql("SELECT pg_create_restore_point('target')")
             pay()
             self.primary.run_sql("SELECT pg_switch_wal()")
-            run_program("cp", "-a", self.primary.data / "pg_wal", path.with_suffix(".archive"))
+            # The server may be preparing the next segment in a temporary file, which is left out.
+            run_program("mkdir", path.with_suffix(".archive"), cwd="/", **AS_POSTGRES)
+            run_program("cp", "-a", *self.primary.data.glob("pg_wal/0*"), path.with_suffix(".archive"))
         return Backup(method, path)
 
     def load(self, backup: Backup) -> PostgresDatabase:
