@@ -19,7 +19,7 @@ use hyper_util::rt::TokioExecutor;
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
 use url::Url;
 
-use crate::trust::{SIGNATURE_ADVICE, Verifier};
+use crate::trust::{SIGNATURE_ADVICE, Verifier, crypto_provider};
 pub(crate) use proxy::Proxy;
 
 /// The `User-Agent` header. Some firewalls reject requests that have none.
@@ -230,7 +230,7 @@ impl HttpsClient {
 /// Builds the TLS config. Root certificates are loaded only if needed, because plain HTTP must work on a system that
 /// has none.
 fn tls_config(needs_roots: bool) -> Result<ClientConfig, HttpsError> {
-    let tls = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let tls = ClientConfig::builder_with_provider(crypto_provider());
     let tls = tls.with_safe_default_protocol_versions().map_err(|error| HttpsError::from_transport(&error))?;
     if !needs_roots {
         return Ok(tls.with_root_certificates(RootCertStore::empty()).with_no_client_auth());

@@ -32,6 +32,10 @@ pub mod dealer {
     pub use crate::dealer::*;
 }
 
+pub mod encoding {
+    pub use crate::encoding::*;
+}
+
 pub mod engine {
     pub use crate::engine::internal::*;
     pub use crate::engine::*;
@@ -134,6 +138,10 @@ pub mod telemetry {
 
 pub mod tlog {
     pub use crate::tlog::*;
+}
+
+pub mod trust {
+    pub use crate::trust::crypto_provider;
 }
 
 pub mod world {

@@ -30,6 +30,7 @@ pub use {anyhow, prost, prost_types, tokio, tonic};
 
 // Utilities that know nothing of poker. `world` is the only source of time and randomness.
 mod config;
+mod encoding;
 mod https;
 mod input;
 mod loopback;

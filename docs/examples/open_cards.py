@@ -166,7 +166,8 @@ def main():
         if None in (args.key, args.hand, args.seat, args.sealed):
             parser.error("--key, --hand, --seat and --sealed are needed")
         with open(args.key, "rb") as file:
-            secret = exactly(32, file.read().replace(b"\0", b"").lstrip(b"\xef\xbb\xbf\xfe\xff").decode().strip())
+            raw = file.read()
+        secret = exactly(32, raw.decode("utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig").strip())
         seat = number(whole(args.seat), 1, 8)
         cards = open_cards(secret, id_of(args.hand), seat, copied(args.sealed))
     except Refused as refused:

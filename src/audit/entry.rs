@@ -3,7 +3,7 @@
 use super::checks;
 use super::checks::books::replayed::ReplayedBooks;
 use super::context::{Extent, Findings, Inputs, Scope};
-use super::data::{AuditResult, Baselines, Finding, Progress, Report, WarningKind};
+use super::data::{AuditResult, AuditWarning, Baselines, Finding, Progress, Report};
 use super::run::run_audit;
 use crate::ledger::TableId;
 use crate::record::Hash;
@@ -19,18 +19,6 @@ pub struct UnfinishedAudit {
     pub source: StoreError,
 }
 
-/// Like [`reconcile_with_warnings`], but drops the warnings.
-///
-/// # Errors
-/// If the store fails. Corrupt data is reported as a finding, not as an error.
-pub async fn reconcile(
-    store: &dyn Store,
-    only: Option<TableId>,
-    on_progress: &mut (dyn FnMut(Progress) + Send),
-) -> Result<AuditResult, UnfinishedAudit> {
-    Ok(reconcile_with_warnings(store, only, on_progress).await?.result)
-}
-
 /// The results of an audit, with its warnings.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
@@ -41,16 +29,6 @@ pub struct AuditWithWarnings {
     pub warnings: Vec<AuditWarning>,
     /// The number of warnings, including those that are not listed.
     pub warning_count: u64,
-}
-
-/// An anomaly that may be fraud but may also be harmless, or a check that was not made.
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub struct AuditWarning {
-    /// The kind of the warning. Unlike the text, it is stable. It converts into the API's [`crate::pb::WarningCode`].
-    pub kind: WarningKind,
-    /// A description for people.
-    pub text: String,
 }
 
 /// Audits the whole database, or only one table and its hands. Calls `on_progress` periodically with the progress. A
@@ -68,13 +46,11 @@ pub async fn reconcile_with_warnings(
         return Err(UnfinishedAudit { so_far: report.into(), source });
     }
 
-    let texts = std::mem::take(&mut report.warnings);
-    let listed = report.warning_kinds.iter().zip(texts);
-    let warnings = listed.map(|(&kind, text)| AuditWarning { kind, text }).collect();
+    let warnings = std::mem::take(&mut report.warnings);
     Ok(AuditWithWarnings { warnings, warning_count: report.coverage.warnings, result: report.into() })
 }
 
-/// Like [`reconcile`], but also accepts checkpoints and keys. If the store fails, the report contains the findings up
+/// Like [`reconcile_with_warnings`], but also accepts checkpoints and keys. If the store fails, the report contains the findings up
 /// to that point. If only one table was checked, the returned hash is that table's last hash.
 pub async fn check(
     store: &dyn Store,

@@ -19,18 +19,18 @@ pub(crate) use checks::decks::seeds::SEED_DAYS;
 pub(crate) use checks::log::signature::FALSE_SIGNATURE;
 pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
-pub use data::{AuditResult, Finding, FindingLocation, Progress, WarningKind};
+pub use data::{AuditResult, AuditWarning, Finding, FindingLocation, Progress, WarningKind};
 pub(crate) use data::{
     CHECKS_VERSION, ClosedBooks, Coverage, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion,
     TableBaseline, WalletBaseline,
 };
 pub(crate) use entry::check_only_schema;
-pub use entry::{AuditWarning, AuditWithWarnings, UnfinishedAudit, reconcile_with_warnings};
+pub use entry::{AuditWithWarnings, UnfinishedAudit, reconcile_with_warnings};
 pub(crate) use internal::*;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
     pub use super::context::{Extent, Scope};
     pub use super::data::{Baselines, Report, Witness};
-    pub use super::entry::{IntactTable, VerifyTableError, check, check_since, reconcile, verify_table};
+    pub use super::entry::{IntactTable, VerifyTableError, check, check_since, verify_table};
 }

@@ -25,8 +25,10 @@ pub(super) struct RewordedError {
 
 /// Returns whether the database or its setup must be fixed first, so that a retry would not help.
 pub(super) const fn is_permanent(error: &StoreError) -> bool {
-    use StoreError::{Corrupt, KeyRetired, NewerFormat, NotCashier, NotMigrated, Unusable};
-    matches!(error, Corrupt(_) | KeyRetired | NewerFormat { .. } | NotCashier | NotMigrated { .. } | Unusable(_))
+    use StoreError as E;
+    error.is_damage()
+        || matches!(error, E::RejectedChange(_) | E::UnstorableText(_) | E::KeyRetired | E::NotCashier | E::Unusable(_))
+        || matches!(error, E::ForeignDatabase | E::Unrecognised(_) | E::NewerFormat { .. } | E::NotMigrated { .. })
 }
 
 /// Returns whether a retry may succeed, as when an address is in use or the disk is full. A file that is missing or

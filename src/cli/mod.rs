@@ -138,7 +138,7 @@ enum Command {
     /// Write an evidence file with which anyone can verify a whole hand offline.
     Evidence(Box<audit::evidence::EvidenceArgs>),
     /// Verify evidence files and card proofs offline.
-    Verify(verify::Options),
+    Verify(verify::VerifyArgs),
     /// Create the key of the signed log, start the log, and print or watch its checkpoints.
     #[command(subcommand)]
     Tlog(audit::tlog::Tlog),
@@ -151,13 +151,13 @@ enum Command {
     Cards(cards::Cards),
 
     /// Export hands to files, in formats that other programs can read.
-    Export(Box<export::Options>),
+    Export(Box<export::ExportArgs>),
     /// Check that the records, balances and signed log of a database agree, and list each difference.
-    Reconcile(Box<reconcile::Options>),
+    Reconcile(Box<reconcile::ReconcileArgs>),
     /// Copy an SQLite database while it is in use, and check the copy.
     Backup(admin::backup::BackupArgs),
     /// Take the steps of a restore, or list the open hands and settle those that are due.
-    Recover(recover::Options),
+    Recover(recover::RecoverArgs),
     /// Cancel a hand on a running service, and refund every player's chips.
     Void(void::VoidArgs),
     /// Manage the keys that encrypt decks.
@@ -173,7 +173,7 @@ enum Command {
     Migrate(admin::migrate::MigrateArgs),
 
     /// Replay recorded hands (PHH files, variant FR), and compare the results.
-    Replay(replay::Options),
+    Replay(replay::ReplayArgs),
     /// Shuffle many times as the service does, and test the results statistically.
     #[command(after_help = "If the shuffle fails a test, the exit code is 1. A fair shuffle fails in about one of \
                             10,000 runs.")]
@@ -237,10 +237,10 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Watch(args) => signals::run_until_signal(Box::pin(watch::run(args))).await?,
         Command::Bots(args) => Box::pin(bots::run(args)).await?,
         Command::Cut(args) => Box::pin(play::cut::run(&args)).await?,
-        Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run_with(args))).await?,
+        Command::Replay(args) => signals::run_until_signal(Box::pin(replay::run(args))).await?,
         Command::Migrate(args) => admin::migrate::run(&args).await?,
         Command::Backup(args) => signals::run_until_signal(Box::pin(admin::backup::run(&args))).await?,
-        Command::Recover(args) => recover::run_with(&args).await?,
+        Command::Recover(args) => recover::run(&args).await?,
         Command::Void(args) => void::run(&args).await?,
         Command::Keys(keys) => keys::run(&keys).await?,
         Command::Config(config::ConfigCommand::Print(options)) => {
@@ -254,8 +254,8 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Staff(change) => Box::pin(office::staff::run(*change)).await?,
         Command::StaffRecords(args) => Box::pin(office::lists::list_staff_records(&args)).await?,
         Command::Load(args) => signals::run_until_signal(Box::pin(load::run(args))).await?,
-        Command::Export(args) => signals::run_until_signal(Box::pin(export::run(args.resolve()?))).await?,
-        Command::Reconcile(args) => reconcile::run_with(*args).await?,
+        Command::Export(args) => signals::run_until_signal(Box::pin(export::run(*args))).await?,
+        Command::Reconcile(args) => reconcile::run(*args).await?,
         Command::Show(args) => show::run(&args).await?,
         Command::Tables(args) => Box::pin(office::lists::list_tables(&args)).await?,
         Command::Hands(args) => Box::pin(office::lists::list_hands(&args)).await?,
@@ -268,7 +268,7 @@ async fn dispatch(command: Command) -> anyhow::Result<u8> {
         Command::Openings(args) => Box::pin(audit::openings::run(&args)).await?,
         Command::Tlog(command) => audit::tlog::run(&command).await?,
         Command::Proof(args) => proof::run(&args).await?,
-        Command::Verify(args) => verify::run_with(args)?,
+        Command::Verify(args) => verify::run(args)?,
         Command::RngReport(args) => rng_report::run(&args)?,
         Command::Completions(args) => shell::print_completions(args),
         Command::Man(args) => shell::write_man_pages(&args)?,

@@ -1,11 +1,8 @@
-//! Parses options from the command line, the environment and the `--config` file, and reports all errors at once. For
-//! `serve`, the report includes the results of its start-up checks, such as a missing certificate.
+//! Parses options from the command line, the environment and the `--config` file.
 
-use std::convert::Infallible;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-use clap::builder::ValueParser;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, CommandFactory, FromArgMatches};
@@ -13,9 +10,7 @@ use tracing::Level;
 
 use super::args::file_kinds::InputFiles;
 use super::exit::UNUSABLE;
-use super::output::format_error_chain;
-use super::serve::checks;
-use super::{Cli, Command, help};
+use super::{Cli, help};
 use crate::config::{FileOption, ServeConfig, has_secret_key, load_file, read_file};
 use crate::os;
 use crate::telemetry::write_to_stderr;
@@ -29,22 +24,17 @@ pub fn parse() -> Cli {
     // Parse once while ignoring errors, to find the configuration file that supplies the defaults.
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
     let inputs = preview.as_ref().map(InputFiles::from_matches).unwrap_or_default();
-    let (command, mut config_errors) = apply_config_file_if_used(command, preview.as_ref())
-        .unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
-    config_errors.extend(preview.iter().flat_map(|preview| find_empty_overrides(&command, preview)));
+    let (command, mut errors) = apply_config_file_if_used(command, preview.as_ref())
+        .unwrap_or_else(|error| exit_with_errors(vec![error], &inputs));
+    errors.extend(preview.iter().flat_map(|preview| find_empty_overrides(&command, preview)));
 
-    let parsed = command.clone().try_get_matches_from(&arguments);
-    if config_errors.is_empty()
-        && let Ok(matches) = &parsed
-    {
-        let cli = Cli::from_arg_matches(matches).unwrap_or_else(|error| exit_with_errors(vec![error], &[], &inputs));
-        return Cli { inputs: InputFiles::from_matches(matches), ..cli };
+    let parsed = command
+        .try_get_matches_from(&arguments)
+        .and_then(|matches| Ok(Cli { inputs: InputFiles::from_matches(&matches), ..Cli::from_arg_matches(&matches)? }));
+    match parsed {
+        Ok(cli) if errors.is_empty() => cli,
+        parsed => exit_with_errors(errors.into_iter().chain(parsed.err()).collect(), &inputs),
     }
-
-    let mut errors = config_errors;
-    let invalid_options = collect_argument_errors(command.clone(), &arguments, parsed, &mut errors);
-    let startup_errors = check_remaining_options(command, &arguments, &invalid_options);
-    exit_with_errors(errors, &startup_errors, &inputs)
 }
 
 fn command_with_help(arguments: &[OsString]) -> clap::Command {
@@ -52,42 +42,12 @@ fn command_with_help(arguments: &[OsString]) -> clap::Command {
     if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command }
 }
 
-/// Adds the error in `parsed` and all further ones to `errors`, and returns the names of the invalid options. `clap`
-/// stops at the first error, so this lets the offending option accept any value, and parses again.
-fn collect_argument_errors(
-    mut command: clap::Command,
-    arguments: &[OsString],
-    mut parsed: Result<ArgMatches, clap::Error>,
-    errors: &mut Vec<clap::Error>,
-) -> Vec<String> {
-    let mut invalid_options = Vec::new();
-    while let Err(error) = parsed {
-        let has_bad_value = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
-        let option = invalid_option_name(&error);
-        let is_already_reported = has_bad_value && option.as_ref().is_some_and(|name| invalid_options.contains(name));
-        if is_already_reported {
-            break;
-        }
-        errors.push(error);
-        invalid_options.extend(option.clone());
-
-        // Parsing can only get past a bad value of a known option.
-        if !has_bad_value {
-            break;
-        }
-        let Some(name) = option else { break };
-        command = map_options(command, &|arg| if arg.get_long() == Some(&name) { accept_any_value(arg) } else { arg });
-        parsed = command.clone().try_get_matches_from(arguments);
-    }
-    invalid_options
-}
-
-/// Prints the errors from `clap` and from the start-up checks of `serve`, and exits the process.
-fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &InputFiles) -> ! {
+/// Prints the errors, and exits the process.
+fn exit_with_errors(mut errors: Vec<clap::Error>, inputs: &InputFiles) -> ! {
     errors.iter_mut().for_each(hide_password);
     errors.iter_mut().for_each(suggest_remedy);
     inputs.print_hints();
-    if let ([error], []) = (&errors[..], others) {
+    if let [error] = &errors[..] {
         if !error.use_stderr() || !os::is_journal(&std::io::stderr()) {
             error.exit();
         }
@@ -96,13 +56,10 @@ fn exit_with_errors(mut errors: Vec<clap::Error>, others: &[String], inputs: &In
     }
 
     let print = |line: &str| write_to_stderr(Level::ERROR, &format!("{line}\n"));
-    print(&format!("error: {} options are invalid:", errors.len() + others.len()));
+    print(&format!("error: {} options are invalid:", errors.len()));
     for text in errors.iter().map(ToString::to_string) {
         // Keep only the first paragraph. The rest is the usage text or a pointer to `--help`.
         print(&format!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ")));
-    }
-    for other in others {
-        print(&format!("- {other}"));
     }
     std::process::exit(UNUSABLE.into());
 }
@@ -150,76 +107,6 @@ fn hide_password(error: &mut clap::Error) {
 fn may_contain_password(given: &str) -> bool {
     let given = given.to_lowercase();
     ["@", "://", "password", "passwd", "pwd"].iter().any(|sign| given.contains(sign))
-}
-
-/// Returns the long name of the option that `error` is about.
-fn invalid_option_name(error: &clap::Error) -> Option<String> {
-    // The text has the form `--cache-mib <MIB>`.
-    let Some(ContextValue::String(text)) = error.get(ContextKind::InvalidArg) else { return None };
-    text.split(' ').next()?.strip_prefix("--").map(str::to_owned)
-}
-
-/// Parses the arguments again without `invalid_options`, and returns the errors from the start-up checks of `serve`.
-fn check_remaining_options(command: clap::Command, arguments: &[OsString], invalid_options: &[String]) -> Vec<String> {
-    let mut command = reset_to_built_in_defaults(command, invalid_options);
-    let kept_arguments = remove_options(arguments, invalid_options);
-
-    let parsed = command.try_get_matches_from_mut(kept_arguments).and_then(|matches| Cli::from_arg_matches(&matches));
-    let Ok(Cli { command: Command::Serve(config), .. }) = parsed else { return Vec::new() };
-    let Err(problems) = checks::run_config_checks(&config) else { return Vec::new() };
-
-    // Drop errors that mention an option removed above, because the checks would wrongly report that option as missing.
-    let messages = problems.into_iter().map(|problem| format_error_chain(&problem.error));
-    messages.filter(|text| !invalid_options.iter().any(|name| mentions_option(text, name))).collect()
-}
-
-/// Makes `invalid_options` ignore the environment and the configuration file.
-fn reset_to_built_in_defaults(command: clap::Command, invalid_options: &[String]) -> clap::Command {
-    let built_in_command = Cli::command();
-    let built_in_options: Vec<&Arg> =
-        built_in_command.find_subcommand("serve").into_iter().flat_map(clap::Command::get_arguments).collect();
-    map_options(command, &|arg| {
-        let is_invalid = invalid_options.iter().any(|name| arg.get_long() == Some(name));
-        if !is_invalid {
-            return arg;
-        }
-        match built_in_options.iter().find(|built_in| built_in.get_id() == arg.get_id()) {
-            Some(built_in) => arg.env("").default_values(built_in.get_default_values().to_vec()),
-            None => arg,
-        }
-    })
-}
-
-/// Returns the arguments without `invalid_options` and their values.
-fn remove_options<'a>(arguments: &'a [OsString], invalid_options: &[String]) -> Vec<&'a OsString> {
-    let mut kept_arguments = Vec::new();
-    let mut rest = arguments.iter();
-    while let Some(argument) = rest.next() {
-        let text = argument.to_string_lossy();
-        let (name, has_value) = match text.split_once('=') {
-            Some((name, _)) => (name, true),
-            None => (&*text, false),
-        };
-        if !invalid_options.iter().any(|invalid| name.strip_prefix("--") == Some(invalid)) {
-            kept_arguments.push(argument);
-        } else if !has_value {
-            // Also skip the option's value, which is the next argument.
-            rest.next();
-        }
-    }
-    kept_arguments
-}
-
-fn mentions_option(text: &str, name: &str) -> bool {
-    text.split(|letter: char| !letter.is_alphanumeric() && letter != '-')
-        .any(|word| word.strip_prefix("--") == Some(name))
-}
-
-fn accept_any_value(arg: Arg) -> Arg {
-    match arg.get_action() {
-        ArgAction::SetTrue => arg.value_parser(|_: &str| Ok::<_, Infallible>(true)),
-        _ => arg.value_parser(ValueParser::os_string()),
-    }
 }
 
 /// Applies `change` to every option of the command and its subcommands.

@@ -15,13 +15,13 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, ClientConfig, Error as TlsError};
 use tonic::{Code, Status};
 
 use super::health::AcceptAnyCertificate;
 use super::{Address, Client, FailedCall, Tls, reason};
 use crate::pb;
+use crate::trust::crypto_provider;
 
 /// The total time limit for all probes.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -158,7 +158,7 @@ async fn is_web_server(mut stream: impl AsyncRead + AsyncWrite + Unpin, host: &s
 
 /// Creates a TLS connector that accepts any server certificate. Never send a secret through it.
 fn insecure_connector(tls: &Tls) -> Option<TlsConnector> {
-    let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let config = ClientConfig::builder_with_provider(crypto_provider());
     let config = config.with_safe_default_protocol_versions().ok()?;
     let config = config.dangerous().with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate));
     let config = match &tls.identity {

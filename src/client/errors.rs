@@ -7,6 +7,9 @@ use tonic_types::StatusExt;
 
 use super::{Address, FailedCall};
 
+/// The metadata key that marks the status of a connection that was lost during a call.
+const CONNECTION_LOST: &str = "razz-connection-lost";
+
 /// Returns the name of the status's `razz.dealer.v1.ErrorReason` without its prefix, or an empty string if the status
 /// has no reason.
 pub fn reason(status: &Status) -> String {
@@ -38,7 +41,14 @@ pub(crate) fn explain_connection_loss(status: Status, address: &Address) -> Stat
     if status.source().is_none() || !is_unavailable(&status) {
         return status;
     }
-    Status::unavailable(format!("the connection to the service at {address} was lost"))
+    let mut lost = Status::unavailable(format!("the connection to the service at {address} was lost"));
+    lost.metadata_mut().insert(CONNECTION_LOST, 1.into());
+    lost
+}
+
+/// Returns whether [`explain_connection_loss`] has made this error.
+pub(crate) fn is_connection_loss(error: &(dyn Error + 'static)) -> bool {
+    error.downcast_ref::<Status>().is_some_and(|status| status.metadata().contains_key(CONNECTION_LOST))
 }
 
 /// The error of a failed call.

@@ -47,8 +47,7 @@ struct EventTime {
 impl EventTimes {
     /// Returns the time of the first event in microseconds since the Unix epoch, or `None` if there are no events.
     pub fn first(&self) -> Option<i64> {
-        let time = self.events.first()?.time?;
-        Some(time.seconds.saturating_mul(1_000_000).saturating_add(i64::from(time.nanos / 1000)))
+        Some(pb::read_timestamp(self.events.first()?.time?)?.0)
     }
 }
 

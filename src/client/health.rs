@@ -2,7 +2,6 @@
 
 use anyhow::bail;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{DigitallySignedStruct, Error, SignatureScheme};
 use tonic_health::pb::HealthCheckRequest;
@@ -11,6 +10,7 @@ use tonic_health::pb::health_client::HealthClient;
 
 use super::{Address, Tls};
 use crate::pb::dealer_service_server::SERVICE_NAME;
+use crate::trust::crypto_provider;
 
 /// The header in which a dealer says that it is starting, or why it is held.
 const NOT_READY_HEADER: &str = "razz-not-ready-bin";
@@ -85,6 +85,6 @@ impl ServerCertVerifier for AcceptAnyCertificate {
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        ring::default_provider().signature_verification_algorithms.supported_schemes()
+        crypto_provider().signature_verification_algorithms.supported_schemes()
     }
 }

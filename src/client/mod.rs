@@ -2,20 +2,26 @@
 
 mod address;
 mod bearer;
+mod calls;
 mod diagnosis;
 mod errors;
 mod follow;
 mod health;
+mod pager;
 mod pool;
 mod problem;
 mod request;
 mod view;
 
+use std::convert::Infallible;
+use std::future::ready;
 use std::time::Duration;
 
+use hyper_util::rt::TokioIo;
+use tokio::io::DuplexStream;
 use tonic::client::Grpc;
 use tonic::service::interceptor::InterceptedService;
-use tonic::transport::Channel;
+use tonic::transport::{Channel, Endpoint};
 
 use crate::pb::audit_service_client::AuditServiceClient;
 use crate::pb::dealer_service_client::DealerServiceClient;
@@ -31,10 +37,12 @@ use crate::pb::watch_service_client::WatchServiceClient;
 
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
+pub(crate) use calls::{Call, ListCall};
 pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
-pub(crate) use errors::{CallError, explain_connection_loss, is_unavailable, status_message};
+pub(crate) use errors::{CallError, explain_connection_loss, is_connection_loss, is_unavailable, status_message};
 pub(crate) use follow::{EventTimes, follow_times};
 pub(crate) use internal::*;
+pub(crate) use pager::Pager;
 pub(crate) use pool::{Lease, Pool};
 pub(crate) use problem::{InvalidField, Problem, ProblemKind};
 pub(crate) use request::{FailedCall, SuccessfulCall};
@@ -105,6 +113,13 @@ impl Client {
         let addr = addr.into();
         let channel = addr.endpoint.clone().connect_timeout(CONNECT_TIMEOUT).connect_lazy();
         new_client(InterceptedService::new(channel, addr.bearer()))
+    }
+
+    /// Creates a client of a dealer in this process. `connect` opens a connection to it.
+    pub(crate) fn in_process(connect: impl Fn() -> DuplexStream + Send + 'static) -> Client {
+        let connector = tower::service_fn(move |_| ready(Ok::<_, Infallible>(TokioIo::new(connect()))));
+        let channel = Endpoint::from_static("http://localhost").connect_with_connector_lazy(connector);
+        new_client(InterceptedService::new(channel, Bearer::new(None)))
     }
 }
 

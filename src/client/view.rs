@@ -36,6 +36,7 @@ pub fn view_of(hand: &pb::Hand) -> Option<View> {
         deck_root: hand.deck_root.as_slice().try_into().ok()?,
         confidential: hand.confidential,
         awards: decode_awards(&hand.pots)?,
+        have_terms_changed: false,
     })
 }
 
@@ -93,6 +94,8 @@ fn decode_seat_view(player: &pb::HandPlayer) -> Option<SeatView> {
         down_count,
         down,
         showing,
+        last_action: player.last_action.and_then(Coded::of_code),
+        has_missed_turns: false,
         best_hand: Some(player.best_hand.clone()).filter(|words| !words.is_empty()),
     })
 }

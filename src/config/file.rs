@@ -6,6 +6,7 @@ use std::path::Path;
 
 use toml_edit::{Document, Item, Value};
 
+use crate::encoding;
 use crate::input;
 use crate::text::describe_lookalike;
 
@@ -15,8 +16,9 @@ const MAX_KIB: usize = 256;
 /// Reads a configuration file as text.
 pub(crate) fn load_file(path: &Path) -> io::Result<String> {
     let bytes = input::read_file_with_limit(path, MAX_KIB)?;
-    input::decode_text(bytes)
-        .map_err(|_| io::Error::other("the file is not UTF-8 or UTF-16 text; specify a TOML file with options"))
+    let text = encoding::decode(&bytes).strict();
+    let text = text.map_err(|why| io::Error::other(format!("specify a TOML file with options; {why}")))?;
+    Ok(input::remove_inner_marks(&text))
 }
 
 /// An option set in the configuration file.

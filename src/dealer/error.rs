@@ -4,7 +4,7 @@ use futures_util::FutureExt;
 
 use super::turn::Turn;
 use crate::engine::{Chips, DecideError, InvalidEvent, PlayerId, Rejection};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::RecordError;
 use crate::replay::InvalidRecord;
 use crate::store::StoreError;
@@ -57,10 +57,10 @@ pub enum DealerError {
         turn: Option<Box<Turn>>,
     },
     /// The wallet has too few chips.
-    #[error("{} has {balance} chips in the wallet{}, but needs {needed}", player.owner(), currency_suffix(player))]
+    #[error("{} has {balance} chips in the wallet{}, but needs {needed}", key.owner(), currency_suffix(key))]
     BalanceTooLow {
         /// The key of the wallet.
-        player: PlayerId,
+        key: WalletKey,
         /// The wallet's balance.
         balance: i64,
         /// The number of chips that the request needs.
@@ -110,6 +110,8 @@ pub enum DealerError {
         hand: u64,
         /// A description of the problem. It never reveals a card.
         why: String,
+        /// The month, if the deck may be in a partition that is missing.
+        missing_month: Option<String>,
     },
     /// The table's records were written by a newer version.
     #[error("the records of this table have format {0}, which this version is too old to read")]
@@ -136,8 +138,13 @@ pub enum DealerError {
     #[error("table {0} is a cash table and has no tournament clock: use deal_after to start or stop dealing")]
     NotATournament(TableId),
     /// The request needs the `platform` role. A table manager's rights are not enough.
-    #[error("only a platform may {0}")]
-    PlatformOnly(&'static str),
+    #[error("only a platform may {what}")]
+    PlatformOnly {
+        /// The `cause` in the error's metadata.
+        cause: &'static str,
+        /// A description of what the request would do.
+        what: &'static str,
+    },
     /// A sandbox table cannot deal the scripted hand.
     #[error("{0}")]
     ScriptMismatch(String),
@@ -182,18 +189,49 @@ impl std::fmt::Display for LimitKind {
 /// The invalid fields of a request, or of the settings that it would produce.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct InvalidFields {
-    /// The name of each invalid field, with a description of the valid values.
-    pub fields: Vec<(String, String)>,
+    /// The invalid fields, in the order of the request.
+    pub fields: Vec<InvalidField>,
+}
+
+/// One invalid field of a request.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct InvalidField {
+    /// The path of the field in the request.
+    pub path: String,
+    /// A description of the valid values.
+    pub expected: String,
+    /// The machine-readable reason of the API's `FieldViolation`. Most have none, and then it is empty.
+    pub reason: &'static str,
+}
+
+impl InvalidField {
+    pub(crate) fn new(path: impl Into<String>, expected: impl Into<String>) -> InvalidField {
+        InvalidField { path: path.into(), expected: expected.into(), reason: "" }
+    }
+}
+
+impl InvalidFields {
+    pub(crate) fn one(path: &str, expected: impl Into<String>) -> InvalidFields {
+        InvalidFields::with_reason(path, "", expected)
+    }
+
+    pub(crate) fn with_reason(path: &str, reason: &'static str, expected: impl Into<String>) -> InvalidFields {
+        InvalidFields { fields: vec![InvalidField { reason, ..InvalidField::new(path, expected) }] }
+    }
 }
 
 impl std::fmt::Display for InvalidFields {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let fields: Vec<String> = self.fields.iter().map(|(field, why)| format!("{field}: expected {why}")).collect();
-        f.write_str(&fields.join("; "))
+        let describe = |field: &InvalidField| format!("{}: expected {}", field.path, field.expected);
+        f.write_str(&self.fields.iter().map(describe).collect::<Vec<_>>().join("; "))
     }
 }
 
 impl DealerError {
+    pub(crate) const fn platform_only(what: &'static str) -> DealerError {
+        DealerError::PlatformOnly { cause: "PLATFORM_ONLY", what }
+    }
+
     /// Returns the error for a hand whose records cannot be replayed.
     pub(super) fn from_hand_error(id: HandId, why: &InvalidRecord) -> DealerError {
         why.newer.map_or_else(|| DealerError::Corrupt(format!("hand {id}: {why}")), DealerError::FormatTooNew)
@@ -282,7 +320,7 @@ impl From<RecordError> for DealerError {
 }
 
 /// Formats a wallet's currency for an error message. Returns an empty string for the default currency.
-fn currency_suffix(key: &PlayerId) -> String {
+fn currency_suffix(key: &WalletKey) -> String {
     let currency = key.currency();
     if currency.is_default() { " for the default currency".to_owned() } else { format!(" for the currency {currency}") }
 }

@@ -30,8 +30,8 @@ use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 
 pub(crate) use cancel::run_to_completion;
-pub(crate) use command::{DeckRequest, Rights, SEVERAL_CASES};
-pub(crate) use error::InvalidFields;
+pub(crate) use command::{DeckRequest, Rights};
+pub(crate) use error::{InvalidField, InvalidFields};
 pub(crate) use internal::*;
 pub(crate) use query::{
     Attribution, BalancesPage, BalancesQuery, CardProofs, ChangePage, DeckOpening, ExportedHand, HandActors,

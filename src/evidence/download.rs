@@ -1,7 +1,8 @@
 //! Handles what people save in place of an evidence file. See "Saved responses" in `docs/audit/evidence-format.md`.
 
 use super::file::FORMAT;
-use super::{proof_file, saved};
+use super::proof_file;
+use crate::encoding;
 
 /// The number of bytes at the start of a file from which its kind is guessed.
 pub(super) const HEAD_BYTES: usize = 64 * 1024;
@@ -20,7 +21,6 @@ struct Response {
 
 /// Returns the evidence in a JSON response of `GetEvidence`, or in a JSON string. Returns `None` for any other text.
 pub(super) fn unwrap_response(text: &str) -> Option<String> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     if text.trim_start().starts_with('{') {
         serde_json::from_str(text).ok().map(|response: Response| response.evidence)
     } else {
@@ -31,7 +31,7 @@ pub(super) fn unwrap_response(text: &str) -> Option<String> {
 /// Says what an unreadable file seems to be, and what to do. `head` is the start of the file, and is never quoted.
 pub(super) fn advise(head: &[u8]) -> &'static str {
     let has_magic = |magics: &[&[u8]]| magics.iter().any(|magic| head.starts_with(magic));
-    let decoded = saved::decode_leniently(head);
+    let decoded = encoding::decode(head).text;
     let text = decoded.trim();
     let begins = |starts: &[&str]| starts.iter().any(|start| text.starts_with(start));
     let has = |parts: &[&str]| parts.iter().any(|part| text.contains(part));

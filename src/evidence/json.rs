@@ -6,24 +6,12 @@ use std::fmt;
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Value};
 
-/// Decodes a file as UTF-16 if it begins with a UTF-16 byte order mark, and otherwise as UTF-8. The byte order mark is
-/// not removed.
-pub(crate) fn decode(bytes: Vec<u8>) -> Option<String> {
-    let unit = match bytes[..] {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8(bytes).ok(),
-    };
-    let (pairs, []) = bytes.as_chunks() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(unit)).map(Result::ok).collect()
-}
-
-/// Parses JSON text, which may begin with a byte order mark. `serde_json` limits the nesting depth.
+/// Parses JSON text. `serde_json` limits the nesting depth.
 ///
 /// # Errors
 /// If the text is not JSON, or is outside the subset that this module accepts.
 pub(super) fn parse(text: &str) -> serde_json::Result<Value> {
-    serde_json::from_str(text.strip_prefix('\u{feff}').unwrap_or(text)).map(|StrictValue(value)| value)
+    serde_json::from_str(text).map(|StrictValue(value)| value)
 }
 
 struct StrictValue(Value);

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, Seq, TableId};
+use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::record::{Hash, Stream};
 
 /// The hand or record that a leaf represents.
@@ -28,7 +27,7 @@ pub enum Subject {
     /// A record of a wallet.
     Wallet {
         /// The key of the wallet. In the default currency, this is the player's ID.
-        player: PlayerId,
+        key: WalletKey,
         /// The sequence number of the record.
         seq: Seq,
     },
@@ -41,7 +40,7 @@ impl Subject {
         let (letter, id, number) = match self {
             Subject::Hand { table, number, .. } => (b'E', &table.0[..], *number),
             Subject::Table { table, seq } => (b'T', &table.0[..], seq.0),
-            Subject::Wallet { player, seq } => (b'W', player.as_str().as_bytes(), seq.0),
+            Subject::Wallet { key, seq } => (b'W', key.as_str().as_bytes(), seq.0),
         };
         // IDs are at most 127 bytes long, so the length fits in one byte.
         let length = u8::try_from(id.len()).unwrap_or(u8::MAX);
@@ -54,7 +53,7 @@ impl fmt::Display for Subject {
         match self {
             Subject::Hand { table, number, hand } => write!(f, "table {table} hand {number} ({hand})"),
             Subject::Table { table, seq } => write!(f, "table {table}, record {}", seq.0),
-            Subject::Wallet { player, seq } => write!(f, "{}, record {}", Stream::Wallet(player.clone()), seq.0),
+            Subject::Wallet { key, seq } => write!(f, "{}, record {}", Stream::Wallet(key.clone()), seq.0),
         }
     }
 }
@@ -108,8 +107,8 @@ impl Leaf {
             (b'E', hand) => Subject::Hand { table: TableId(uuid(id)?), number, hand: HandId(uuid(hand)?) },
             (b'T', []) => Subject::Table { table: TableId(uuid(id)?), seq: Seq(number) },
             (b'W', []) => {
-                let player = str::from_utf8(id).ok().and_then(PlayerId::from_wallet_key).ok_or(malformed)?;
-                Subject::Wallet { player, seq: Seq(number) }
+                let key = str::from_utf8(id).ok().and_then(WalletKey::parse).ok_or(malformed)?;
+                Subject::Wallet { key, seq: Seq(number) }
             }
             (b'T' | b'W', _) => return Err(malformed),
             _ => return Err(LeafError::UnknownKind),

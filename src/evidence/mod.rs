@@ -26,7 +26,6 @@ pub(crate) use cross_check::{Contradiction, CrossCheck};
 pub use file::Evidence;
 pub(crate) use file::FORMAT as EVIDENCE_FORMAT;
 pub use inclusion::Inclusion;
-pub(crate) use json::decode as decode_text;
 pub use leaf::{Leaf, LeafError, Subject};
 pub(crate) use note::MAX_NAME_BYTES;
 pub use note::{Malformed, SignatureError, Signer, Verifier};

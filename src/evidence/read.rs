@@ -10,6 +10,7 @@ use super::file::FORMAT;
 use super::inclusion::Inclusion;
 use super::proof_file::{self, InvalidProofFile, Proof, ProofFile};
 use super::{download, json};
+use crate::encoding;
 use crate::engine::{Card, PlayerId};
 use crate::fairness::{Node, PATH_NODES};
 use crate::ledger::HandId;
@@ -59,15 +60,17 @@ pub(crate) enum ReadError {
 
 impl AnyFile {
     /// Parses a file, using its `format` field to determine the type.
-    pub(crate) fn read(bytes: Vec<u8>) -> Result<AnyFile, ReadError> {
-        let head = bytes[..bytes.len().min(download::HEAD_BYTES)].to_vec();
-        let with_advice = |cause| ReadError::Unknown { advice: download::advise(&head), cause };
+    pub(crate) fn read(bytes: &[u8]) -> Result<AnyFile, ReadError> {
+        let head = &bytes[..bytes.len().min(download::HEAD_BYTES)];
+        let with_advice = |cause| ReadError::Unknown { advice: download::advise(head), cause };
         let unknown = |what: &str| with_advice(format_error_expecting(what));
 
         if bytes.len() > MAX_KIB * 1024 {
             return Err(unknown(&format!("at most {MAX_KIB} KiB")));
         }
-        let text = json::decode(bytes).ok_or_else(|| unknown("text in UTF-8, or in UTF-16 with a byte order mark"))?;
+        let text = encoding::decode(bytes)
+            .strict()
+            .map_err(|_| unknown("text in UTF-8, or in UTF-16 with a byte order mark"))?;
         if is_receipts_file(&text) {
             return Err(ReadError::Receipts);
         }
@@ -92,7 +95,7 @@ impl AnyFile {
 /// Whether the text looks like a receipts file written by one of our cutting programs. Receipts are recognised by their
 /// `table_id` field, which evidence and proof files lack.
 fn is_receipts_file(text: &str) -> bool {
-    text.trim_start_matches('\u{feff}').starts_with("{\"table_id\"")
+    text.starts_with("{\"table_id\"")
 }
 
 fn read_evidence(value: Value) -> FormatResult<EvidenceFile> {

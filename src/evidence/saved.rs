@@ -1,5 +1,5 @@
-//! Recovers keys and checkpoints from files that people have saved. Such a file may be in any common encoding, and an
-//! editor or mail program may have altered it.
+//! Recovers keys and checkpoints from files that people have saved. An editor or mail program may have altered
+//! such a file.
 //!
 //! This module only guesses the original text. A key's ID or a checkpoint's signature shows whether the guess is right.
 
@@ -11,9 +11,7 @@ use super::checkpoint::Checkpoint;
 use super::inclusion::HEADER as PROOF_HEADER;
 use super::note::{Malformed, SECRET_PREFIX, SIGNATURE_PREFIX, Verifier};
 use super::tree::TreeHash;
-
-/// The characters for the bytes 0x80 to 0x9f in Windows-1252. All other bytes are the same as in Latin-1.
-const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
+use crate::encoding::{self, NotText};
 /// Byte order marks as they appear when misread as Windows-1252.
 const MISREAD_BYTE_ORDER_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
 /// The length of a key ID plus an Ed25519 signature.
@@ -22,47 +20,23 @@ const SIGNATURE_BYTES: usize = 68;
 const JSON_DEPTH: u8 = 3;
 /// The most lines and words, taken together, in a file of checkpoints. Each needs memory, however short it is.
 const MAX_PIECES: usize = 1_000_000;
+const NAME_NOT_DECODED: Malformed = Malformed("the name of the log in UTF-8, not in an encoding such as Windows-1252");
 const NO_CHECKPOINT: Malformed = Malformed("a checkpoint: the name of a log, a size, a root and a signature");
 
-/// Decodes UTF-8, UTF-16 or Windows-1252 text. Converts line endings to line feeds, and drops invisible characters such
-/// as byte order marks.
-pub(crate) fn decode_leniently(bytes: &[u8]) -> Zeroizing<String> {
+/// Decodes a saved file. Converts line endings to line feeds, and drops invisible characters.
+pub(crate) fn read_text(bytes: &[u8]) -> Result<Zeroizing<String>, NotText> {
+    let decoded = encoding::decode(bytes).lossy()?;
     // Allocate enough in advance, because a reallocation could leave a copy of a secret key in memory.
-    let mut text = Zeroizing::new(String::with_capacity(3 * bytes.len()));
+    let mut text = Zeroizing::new(String::with_capacity(decoded.len()));
     let mut previous = ' ';
-    let add = |letter| {
-        match letter {
-            '\0' | '\u{1a}' | '\u{200b}' | '\u{feff}' => return,
-            '\n' if previous == '\r' => {}
-            '\r' => text.push('\n'),
+    for letter in decoded.chars().filter(|letter| !matches!(letter, '\u{1a}' | '\u{200b}' | '\u{feff}')) {
+        match (std::mem::replace(&mut previous, letter), letter) {
+            ('\r', '\n') => {}
+            (_, '\r') => text.push('\n'),
             _ => text.push(letter),
         }
-        previous = letter;
-    };
-
-    if let Some(unit) = detect_utf16_byte_order(bytes) {
-        let letters = char::decode_utf16(bytes.as_chunks().0.iter().copied().map(unit));
-        letters.map(|letter| letter.unwrap_or(char::REPLACEMENT_CHARACTER)).for_each(add);
-    } else {
-        let chunks = bytes.utf8_chunks().map(|chunk| (chunk.valid().chars(), chunk.invalid().iter().copied()));
-        chunks.flat_map(|(valid, other)| valid.chain(other.map(from_windows_1252))).for_each(add);
     }
-    text
-}
-
-/// Detects the byte order of UTF-16 text from the positions of its zero bytes, which works because keys and checkpoints
-/// are mostly ASCII. Returns `None` if there is no zero byte, or if a long run of ASCII bytes shows that part of the
-/// text is not UTF-16. A file can be mixed, because PowerShell appends UTF-16 to files of any encoding.
-fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
-    if !bytes.contains(&0) || bytes.split(|byte| !byte.is_ascii_graphic()).any(|word| word.len() >= 32) {
-        return None;
-    }
-    let zeros = |first| bytes.iter().skip(first).step_by(2).filter(|byte| **byte == 0).count();
-    Some(if zeros(0) > zeros(1) { u16::from_be_bytes } else { u16::from_le_bytes })
-}
-
-fn from_windows_1252(byte: u8) -> char {
-    WINDOWS_1252.chars().nth(byte.wrapping_sub(0x80).into()).unwrap_or(byte.into())
+    Ok(text)
 }
 
 /// Strips indentation, email quote markers and quotation marks.
@@ -93,7 +67,9 @@ pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed>
                     continue 'lines;
                 } else if part.starts_with(SECRET_PREFIX) || part.matches('+').count() >= 2 {
                     // This looks like a key (NAME+ID+KEY), so fail if it is secret or damaged.
-                    keys.push(part.parse()?);
+                    keys.push(part.parse().map_err(|why| {
+                        if part.contains(char::REPLACEMENT_CHARACTER) { NAME_NOT_DECODED } else { why }
+                    })?);
                 } else {
                     has_other_words |= part.contains(char::is_alphanumeric);
                 }
@@ -234,6 +210,9 @@ fn is_signature(word: &Word<'_>) -> bool {
 /// follow.
 fn rebuild_note(words: &[Word<'_>], lines: &[&str]) -> Result<RecoveredCheckpoint, Malformed> {
     let origin = words[0].text;
+    if origin.contains(char::REPLACEMENT_CHARACTER) {
+        return Err(NAME_NOT_DECODED);
+    }
     let size = words[1].text;
     let root = &words[2];
     let signatures: Vec<_> = words[3..].windows(2).filter(|pair| is_signature(&pair[1])).collect();

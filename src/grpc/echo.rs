@@ -15,8 +15,7 @@ use super::net::http::Transport;
 use super::net::memory::MAX_REQUEST_BYTES;
 use super::server::Incoming;
 use crate::dealer::DealerError;
-use crate::engine::PlayerId;
-use crate::ledger::{HOUSE, HandId};
+use crate::ledger::{HOUSE, HandId, WalletKey};
 use crate::pb;
 use crate::pb::dealer_service_server::{DealerService, DealerServiceServer};
 use crate::record::{ChainedRecord, Stream, Tip};
@@ -93,7 +92,7 @@ pub async fn serve(
 ) -> anyhow::Result<()> {
     let records = match store {
         Some(store) => {
-            let house = PlayerId::new(HOUSE).ok_or_else(unimplemented_method)?;
+            let house = WalletKey::parse(HOUSE).ok_or_else(unimplemented_method)?;
             let (epoch, _) = store.wallet(&house).await?;
 
             // The counter becomes the start of each hand ID: a timestamp in milliseconds, followed by 16 more bits.

@@ -19,8 +19,8 @@ pub use access::Callers;
 pub(crate) use convert::books::books_row;
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
 pub(crate) use convert::{
-    actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_codes, audit_warning_counts,
-    build_feed_response, history_with_actors,
+    actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_counts, audit_warnings,
+    build_feed_response,
 };
 pub(crate) use internal::*;
 pub(crate) use layers::connect::json::read::{Members as JsonMembers, read_members as read_json_members};
@@ -29,7 +29,7 @@ pub(crate) use net::admission::max_connections_for;
 pub use net::tls::TlsFiles;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use server::{Server, serve_calls};
-pub(crate) use services::{Call, InProcessApi, StaffClient};
+pub(crate) use services::{Call, StaffClient, serve_in_process};
 pub(crate) use site::PageServer;
 
 /// What the tests need beyond the public API.

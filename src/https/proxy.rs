@@ -39,10 +39,14 @@ impl Proxy {
         }
 
         let for_all = || Matcher::builder().https(url.as_str());
-        let server = for_all().build().intercept(&Uri::from_static("https://any.invalid")).ok_or(BAD_URL)?;
+        let server = for_all()
+            .build_strict()
+            .or(Err(BAD_URL))?
+            .intercept(&Uri::from_static("https://any.invalid"))
+            .ok_or(BAD_URL)?;
         // The matcher applies `*` only to host names, so extend `*` to cover all IP addresses too.
         let exempt = exempt.join(",").replace('*', "*,0.0.0.0/0,::/0");
-        Ok(Some(Proxy { server, matcher: Arc::new(for_all().no(exempt).build()) }))
+        Ok(Some(Proxy { server, matcher: Arc::new(for_all().no(exempt).build_strict().or(Err(BAD_URL))?) }))
     }
 
     pub(super) fn applies_to(&self, target: &Uri) -> bool {

@@ -11,6 +11,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::signatures::{Header, PublicKey};
+use crate::encoding;
 
 /// The accepted sizes of RSA keys, in bytes.
 const RSA_BYTES: RangeInclusive<usize> = 256..=1024;
@@ -102,7 +103,7 @@ impl TokenKeys {
     }
 
     fn parse_key_set(text: &[u8]) -> Result<TokenKeys, KeysError> {
-        let set: KeySet = serde_json::from_slice(text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text))?;
+        let set: KeySet = serde_json::from_str(&encoding::decode(text).text)?;
         let mut keys = TokenKeys::default();
         for jwk in &set.keys {
             let id = jwk["kid"].as_str().map(str::to_owned);

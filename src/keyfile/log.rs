@@ -51,8 +51,7 @@ pub(crate) fn load(path: &Path) -> anyhow::Result<Option<Vec<Signer>>> {
 }
 
 fn parse(bytes: &[u8]) -> anyhow::Result<Vec<Signer>> {
-    let keys: Vec<Signer> =
-        saved::decode_leniently(bytes).split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
+    let keys: Vec<Signer> = saved::read_text(bytes)?.split_whitespace().map(parse_key).collect::<Result<_, _>>()?;
     ensure!(!keys.is_empty(), "the file contains no key");
     Ok(keys)
 }

@@ -4,9 +4,11 @@
 mod ids;
 mod results;
 mod transfers;
+mod wallet_key;
 
 pub use ids::{HandId, Seq, TableId};
 pub(crate) use internal::*;
+pub use wallet_key::WalletKey;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{Seq, TableId};
 use crate::engine::{Chips, Currency, PlayerId, Seat, TableEvent};
+use crate::ledger::WalletKey;
 
 /// The player ID of the house, whose wallet receives the rake.
 pub const HOUSE: &str = "house";
@@ -86,13 +87,13 @@ impl TransferKind {
 
 impl Transfer {
     /// Creates a transfer, without a reference, for the wallet identified by `key`.
-    pub fn for_wallet(key: &PlayerId, chips: Chips, kind: TransferKind) -> Transfer {
+    pub fn for_wallet(key: &WalletKey, chips: Chips, kind: TransferKind) -> Transfer {
         Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None }
     }
 
     /// Returns the key of the wallet that the transfer changes.
-    pub fn wallet(&self) -> PlayerId {
-        self.player.wallet_key(&self.currency)
+    pub fn wallet(&self) -> WalletKey {
+        WalletKey::new(&self.player, &self.currency)
     }
 
     /// Returns the change in the wallet's balance, which is negative if chips leave the wallet.

@@ -9,7 +9,7 @@ pub(crate) mod terms;
 
 pub use codes::Coded;
 pub(crate) use codes::coded;
-pub(crate) use settings::{duration_from_micros, timestamp};
+pub(crate) use settings::{duration_from_micros, read_timestamp, timestamp};
 pub use settings::{house_rules, read_stakes, stakes, table_settings};
 
 tonic::include_proto!("razz.dealer.v1");

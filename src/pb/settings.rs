@@ -87,6 +87,12 @@ pub(crate) fn timestamp(Micros(at): Micros) -> prost_types::Timestamp {
     prost_types::Timestamp { seconds: at.div_euclid(1_000_000), nanos }
 }
 
+/// Converts a protobuf `Timestamp` to a time, or returns `None` if it is invalid or out of range.
+pub(crate) fn read_timestamp(time: prost_types::Timestamp) -> Option<Micros> {
+    let micros = Some(time.nanos).filter(|nanos| (0..1_000_000_000).contains(nanos))? / 1000;
+    time.seconds.checked_mul(1_000_000)?.checked_add(micros.into()).map(Micros)
+}
+
 /// Converts a non-negative number of microseconds to a protobuf `Duration`.
 pub(crate) fn duration_from_micros(length: i64) -> prost_types::Duration {
     let prost_types::Timestamp { seconds, nanos } = timestamp(Micros(length));

@@ -12,8 +12,8 @@ mod request_hashes;
 
 use std::fmt;
 
-use crate::engine::{Card, Chips, Event, PlayerId, TableEvent, TableState};
-use crate::ledger::{HandId, TableId, Transfer};
+use crate::engine::{Card, Chips, Event, TableEvent, TableState};
+use crate::ledger::{HandId, TableId, Transfer, WalletKey};
 use crate::sha256::sha256;
 
 pub use crate::engine::Micros;
@@ -34,7 +34,7 @@ pub enum Stream {
     /// A table. Changes to its seats or settings add records, but hands do not.
     Table(TableId),
     /// A wallet, identified by its key. In the default currency, the key is the player's ID. Each record is a transfer.
-    Wallet(PlayerId),
+    Wallet(WalletKey),
 }
 
 impl std::fmt::Display for Stream {

@@ -14,7 +14,7 @@ use super::period::{DAY, QUARTER_HOUR, local_date};
 use super::snapshot::RANGES_PER_READ;
 use super::{Finality, Grouping, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::{HOUSE, Transfer, TransferKind};
+use crate::ledger::{HOUSE, Transfer, TransferKind, WalletKey};
 use crate::store::StoreError;
 use crate::store::reports::{Counterpart, TransferSum, TransferSumQuery};
 
@@ -216,7 +216,7 @@ impl Snapshot<'_> {
     ) -> Result<(), StoreError> {
         let query = TransferSumQuery {
             currency: currency.clone(),
-            wallet: player.map(|player| player.wallet_key(currency)),
+            wallet: player.map(|player| WalletKey::new(player, currency)),
             period: books.period.0.clone(),
             interval: if books.zone.is_some() { QUARTER_HOUR } else { DAY },
         };

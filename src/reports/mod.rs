@@ -33,4 +33,4 @@ pub(crate) use update::Reports;
 
 /// The version of the stored report data. Increase it when the output of [`count`] or [`facts`] changes, so that
 /// dealers rebuild the reports.
-pub(crate) const VERSION: i64 = 1;
+pub const VERSION: i64 = 1;

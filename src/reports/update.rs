@@ -79,9 +79,8 @@ impl Reports {
         self.freshness.lock().complete_at.elapsed()
     }
 
-    pub fn store(&self) -> Result<&dyn ReportStore, StoreError> {
-        let store = self.log.store().parts().reports;
-        store.ok_or_else(|| StoreError::Unusable("this kind of store has no reports".to_owned()))
+    pub fn store(&self) -> &dyn ReportStore {
+        self.log.store().parts().reports
     }
 
     /// Updates the reports in an endless loop. If another dealer stores a batch first, this dealer waits for the next
@@ -110,7 +109,7 @@ impl Reports {
 
     /// Discards the reports, after checking that they can be rebuilt. The next update starts from the first entry.
     pub async fn rebuild(&self) -> Result<(), LogError> {
-        let store = self.store()?;
+        let store = self.store();
         Feed::verify_feed_is_readable(&self.log).await?;
         Ok(store.clear_reports(store.report_cursor().await?.generation, VERSION).await?)
     }
@@ -140,16 +139,16 @@ impl Reports {
             Some(size) => size,
             None => self.read_log_size().await?,
         };
-        Snapshot::load(self.store()?, wanted).await
+        Snapshot::load(self.store(), wanted).await
     }
 
     /// Reads the number of entries in the log. Those that are still queued count as one.
     pub async fn read_log_size(&self) -> Result<u64, StoreError> {
-        self.log.log_store()?.read_log_state().await.map(|log| log.leaves + u64::from(log.has_queued))
+        self.log.log_store().read_log_state().await.map(|log| log.leaves + u64::from(log.has_queued))
     }
 
     async fn update_reports(&self) -> Result<UpdateOutcome, LogError> {
-        let store = self.store()?;
+        let store = self.store();
         let (target, at) = self.log.head_with_time();
         let record_progress = |counted| self.freshness.lock().record_progress(counted, (target.size, at));
 

@@ -3,8 +3,7 @@
 use async_trait::async_trait;
 
 use super::{RequestKey, StoreError};
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, PlayerResult, TableId, Transfer};
+use crate::ledger::{HandId, PlayerResult, TableId, Transfer, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq, Tip};
 
 /// A record with the metadata that is stored next to it.
@@ -33,7 +32,7 @@ pub struct StoredTransfer {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredWallet {
     /// The wallet's key.
-    pub player: PlayerId,
+    pub key: WalletKey,
     /// The sequence number and hash of the wallet's last record.
     pub tip: Tip,
     /// The balance, in minor units.
@@ -97,7 +96,4 @@ pub trait AuditReads: Send + Sync + 'static {
 
     /// Finds data that belongs to no hand, table or wallet, and returns at most `limit` items of each kind.
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError>;
-
-    /// Sums all chips in the default currency, from one snapshot.
-    async fn total(&self) -> Result<Total, StoreError>;
 }

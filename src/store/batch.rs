@@ -129,17 +129,17 @@ pub(super) async fn submit_commit(
 pub(super) fn validate_commit(commit: &Commit) -> CommitResult {
     for (stream, record) in commit.records() {
         if record.bytes.len() > MAX_RECORD_BYTES {
-            return Err(StoreError::rejected_change(&format!(
+            return Err(StoreError::RejectedChange(format!(
                 "a record of {stream} is longer than {MAX_RECORD_BYTES} bytes"
             )));
         }
         if i32::try_from(record.seq.0).is_err() {
-            return Err(StoreError::rejected_change(&format!("{stream} has too many records")));
+            return Err(StoreError::RejectedChange(format!("{stream} has too many records")));
         }
     }
     let end = commit.as_end().or_else(|| commit.as_deal().and_then(|deal| deal.end.as_ref()));
     match end.filter(|end| end.results.is_empty()) {
-        Some(end) => Err(StoreError::rejected_change(&format!("hand {} ends without results", end.hand))),
+        Some(end) => Err(StoreError::RejectedChange(format!("hand {} ends without results", end.hand))),
         None => Ok(()),
     }
 }

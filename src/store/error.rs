@@ -2,6 +2,7 @@
 
 /// An error from a store. Nothing was stored, unless the variant says otherwise.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[non_exhaustive]
 pub enum StoreError {
     /// Another command committed first, or the server was restarted. Reload and decide again.
     #[error("another command changed the same data first")]
@@ -30,20 +31,42 @@ pub enum StoreError {
     /// The key cannot be retired, because no deck was ever encrypted with it.
     #[error("no deck was ever encrypted with this key")]
     KeyUnknown,
-    /// The database cannot be used in its current configuration, or cannot store a request's text. An operator must
-    /// fix it.
-    #[error("{}{}", unusable_prefix(.0), .0)]
+    /// The database cannot be used in its current configuration. An operator must fix it.
+    #[error("the database cannot be used: {0}")]
     Unusable(String),
+    /// The database's encoding lacks a character. No retry can succeed, and other requests still work.
+    #[error(
+        "the database cannot store a character of the request or of the caller's name ({0}): use only ASCII \
+         characters, or move the data to a database with the encoding UTF8"
+    )]
+    UnstorableText(String),
     /// The database cannot be reached.
     #[error("the database is unreachable: {0}")]
     Unreachable(String),
     /// The connection was lost during the commit, which may or may not have succeeded.
     #[error("the connection to the database was lost during the commit: retry the call with the same request_id")]
     OutcomeUnknown,
-    /// The stored data is invalid or inconsistent, a change would have made it so, or the database is not this
-    /// service's. The message speaks of damage only in the first case.
-    #[error("{}{}", damage_prefix(.0), .0)]
+    /// The stored data is invalid or inconsistent.
+    #[error("the stored data is damaged: {0}")]
     Corrupt(String),
+    /// The partition of a month, such as `2027-01`, was detached or dropped.
+    #[error("the stored data is damaged: {}", StoreError::describe_missing_month(.0))]
+    MissingMonth(String),
+    /// A change violates a constraint. The fault may be in the change or in the stored data.
+    #[error(
+        "the change breaks a rule of the database, and was not stored: {0}; run `razz-dealer reconcile` to check the \
+         stored data"
+    )]
+    RejectedChange(String),
+    /// The file is another program's SQLite database. A dump leaves out the application ID by which ours are known.
+    #[error(
+        "it is not a database of this service. If it was loaded from the `.dump` of one, run `PRAGMA application_id = \
+         1382120058;` on it"
+    )]
+    ForeignDatabase,
+    /// The file is no database, or another build has migrated it. The text says which.
+    #[error("{0}")]
+    Unrecognised(String),
     /// Another process is using the database file.
     #[error("another process is using the database")]
     Held,
@@ -71,64 +94,20 @@ pub enum StoreError {
     RoomHeld(String),
 }
 
-/// The text before and after the month in [`StoreError::missing_month`].
-const MISSING_MONTH: (&str, &str) = ("a partition of ", " is missing: attach or restore it");
-
-/// The start of the text in [`StoreError::rejected_change`].
-const REJECTED_CHANGE: &str = "the change breaks a rule of the database, and was not stored";
-
-/// How the text of a `Corrupt` begins if it shows no damage: for a rejected change, another program's file, and sqlx's
-/// errors about the migrations of another build. They have no variants, because callers match on `StoreError`.
-const NOT_DAMAGE: [&str; 3] = [REJECTED_CHANGE, "it is not a database of", "migration "];
-
-fn damage_prefix(why: &str) -> &'static str {
-    if NOT_DAMAGE.iter().any(|start| why.starts_with(start)) { "" } else { "the stored data is damaged: " }
-}
-
-/// The start of the text in [`StoreError::unstorable_text`].
-const UNSTORABLE_TEXT: &str = "the database cannot store a character";
-
-fn unusable_prefix(why: &str) -> &'static str {
-    if why.starts_with(UNSTORABLE_TEXT) { "" } else { "the database cannot be used: " }
-}
-
 impl StoreError {
-    /// Returns the error for a character that the database's encoding lacks. No retry can succeed, and other requests
-    /// still work. The error is an `Unusable`, because adding a variant would break callers that match on `StoreError`.
-    pub(crate) fn unstorable_text(why: &str) -> StoreError {
-        StoreError::Unusable(format!(
-            "{UNSTORABLE_TEXT} of the request or of the caller's name ({why}): use only ASCII characters, or move the \
-             data to a database with the encoding UTF8"
-        ))
+    /// An audit's finding has this text, whose hash is in saved acknowledgements.
+    pub(crate) fn describe_missing_month(month: &str) -> String {
+        format!("a partition of {month} is missing: attach or restore it")
     }
 
-    pub(crate) const fn is_unstorable_text(&self) -> bool {
-        let StoreError::Unusable(why) = self else { return false };
-        // A `const fn` cannot call `starts_with`.
-        let Some((start, _)) = why.as_str().split_at_checked(UNSTORABLE_TEXT.len()) else { return false };
-        start.eq_ignore_ascii_case(UNSTORABLE_TEXT)
-    }
-
-    /// Returns the error for a change that violates a constraint. The fault may be in the change or in the stored data.
-    pub(crate) fn rejected_change(why: &str) -> StoreError {
-        StoreError::Corrupt(format!("{REJECTED_CHANGE}: {why}; run `razz-dealer reconcile` to check the stored data"))
-    }
-
-    /// Returns the error for a monthly partition that was detached or dropped. The error is a `Corrupt`, because adding
-    /// a variant would break callers that match on `StoreError`.
-    pub(crate) fn missing_month(month: &str) -> StoreError {
-        StoreError::Corrupt([MISSING_MONTH.0, month, MISSING_MONTH.1].concat())
-    }
-
-    /// Extracts the month from the message of [`StoreError::missing_month`], or of an error that wraps it.
-    pub(crate) fn parse_missing_month(message: &str) -> Option<&str> {
-        Some(message.split_once(MISSING_MONTH.0)?.1.split_once(MISSING_MONTH.1)?.0)
+    /// Whether some stored data is invalid or missing. Other data may still be readable.
+    pub(crate) const fn is_damage(&self) -> bool {
+        matches!(self, StoreError::Corrupt(_) | StoreError::MissingMonth(_))
     }
 
     /// Whether this error means that the whole store is failing, rather than just one request.
     pub const fn is_outage(&self) -> bool {
         use StoreError::{Held, NotMigrated, OutcomeUnknown, RoomHeld, Unreachable, Unusable};
         matches!(self, Unreachable(_) | Held | NotMigrated { .. } | OutcomeUnknown | Unusable(_) | RoomHeld(_))
-            && !self.is_unstorable_text()
     }
 }

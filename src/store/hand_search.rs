@@ -20,7 +20,7 @@ use async_trait::async_trait;
 
 use super::{HandEnd, HandQuery, StoreError};
 use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 
 /// The maximum number of rows in one step. The step size starts at the page size and doubles each round.
 const MAX_ROWS_PER_STEP: u32 = 4_096;
@@ -75,7 +75,7 @@ pub(super) trait HandIndexes: Sync {
 
     /// Lists the tables that a wallet has transferred chips to or from, by descending ID. A table appears once per
     /// transfer.
-    async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId>;
+    async fn tables_of_wallet(&self, wallet: &WalletKey, before: Option<TableId>, limit: u32) -> ScanResult<TableId>;
 
     /// Lists the open hands at the tables where a player sits.
     async fn open_hands_of(&self, player: &PlayerId) -> ScanResult<HandId>;
@@ -244,7 +244,7 @@ impl<'a> Search<'a> {
             // A player must buy in before playing, so every table that they played at appears in their wallet's
             // transfers.
             Some(player) => {
-                let wallet = player.wallet_key(currency);
+                let wallet = WalletKey::new(player, currency);
                 let before = self.last_table.map(|(_, id)| id);
                 self.store
                     .tables_of_wallet(&wallet, before, limit)

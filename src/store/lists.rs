@@ -2,7 +2,7 @@
 
 use super::StoredTransfer;
 use crate::engine::{Chips, Currencies, PlayerId};
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq, Tip};
 
 /// A filter for listing tables. A table must match every field that is set.
@@ -45,7 +45,7 @@ pub enum TransferScope {
     /// The transfers of a wallet. The cursor is the sequence number of the wallet record.
     Wallet {
         /// The wallet's key.
-        player: PlayerId,
+        key: WalletKey,
         /// If set, matches only transfers to and from this table.
         table: Option<TableId>,
     },
@@ -55,8 +55,8 @@ pub enum TransferScope {
 
 impl TransferScope {
     /// Selects all transfers of a wallet.
-    pub const fn wallet(player: PlayerId) -> TransferScope {
-        TransferScope::Wallet { player, table: None }
+    pub const fn wallet(wallet: WalletKey) -> TransferScope {
+        TransferScope::Wallet { key: wallet, table: None }
     }
 
     /// Returns the cursor of `transfer` in this list. The next page begins after it.

@@ -1,10 +1,9 @@
-//! Names the row that a commit has found locked, because [`StoreError::Busy`](super::StoreError::Busy) cannot.
+//! Names the row that a commit has found locked, in the log and in the error of the call.
 
 use std::fmt;
 
 use super::Commit;
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::telemetry::{self, LineClass};
 
 /// The hand, table or wallet that a command applies to. For a deal or the end of a hand, this is the table.
@@ -12,7 +11,7 @@ use crate::telemetry::{self, LineClass};
 pub(super) enum Subject {
     Hand(HandId),
     Table(TableId),
-    Wallet(PlayerId),
+    Wallet(WalletKey),
 }
 
 impl Subject {

@@ -22,10 +22,13 @@ mod migrations;
 pub(crate) mod months;
 mod parts;
 pub(crate) mod reports;
+#[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod row_audit;
+#[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod schema;
 #[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod staff;
+#[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod stamps;
 mod state;
 #[expect(missing_docs, reason = "only `internal` exports it")]
@@ -41,8 +44,7 @@ pub mod sqlite;
 
 use async_trait::async_trait;
 
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq};
 
 pub use audit_reads::{Orphan, Total};
@@ -51,7 +53,6 @@ pub(crate) use confirmations::{CallReads, Confirmations, ReadNumber};
 pub use error::StoreError;
 pub(crate) use internal::*;
 pub(crate) use link::LinkFault;
-pub(crate) use wallet_lists::WalletLists;
 pub(crate) use writable::Writable;
 
 /// What the tests need beyond the public API.
@@ -67,7 +68,15 @@ pub(crate) mod internal {
     pub use super::log_audit::{HandColumns, KnownLeaf, LogAudit, TableColumns};
     pub use super::parts::Parts;
     pub use super::state::{Epoch, LatestHand, OpenHand, OpenHandTotals, Position, SeenTable, StoredHand, StoredTable};
-    pub use super::wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter};
+    pub use super::wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
+    pub use super::{
+        reports::audit::{ReportAudit, StoredHand as StoredHandRow, StoredSeat, StoredSum, SumId},
+        stamps::{Instance, StampStore, Stamps},
+    };
+    pub use super::{
+        row_audit::{ClockKey, RepeatedLeaf, RowAudit},
+        schema::{MissingKey, SchemaAudit, SchemaComparison},
+    };
 }
 
 /// The dealer's database. Its methods return only committed data.
@@ -100,7 +109,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
 
     /// Loads the wallet with this key, and returns it with the current epoch. A wallet that was never used is empty.
     #[doc(hidden)]
-    async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError>;
+    async fn wallet(&self, wallet: &WalletKey) -> Result<(Epoch, StoredWallet), StoreError>;
 
     /// Finds the table record that a request created. For a request to a hand, search the hand's records instead.
     #[doc(hidden)]
@@ -108,7 +117,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
 
     /// Finds the wallet record that a deposit or withdrawal request created.
     #[doc(hidden)]
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError>;
+    async fn wallet_request(&self, wallet: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError>;
 
     /// Lists the transfers after a stream position, in the requested order. Pass `None` for the first page. No
     /// committed transfer is skipped or repeated.
@@ -205,13 +214,7 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
         Ok(if self.is_shared() { 1 } else { i64::MAX })
     }
 
-    /// Returns the database's signed log, if it has one.
-    #[doc(hidden)]
-    fn log(&self) -> Option<&dyn LogStore> {
-        None
-    }
-
-    /// Returns the store's other parts. It has no default, because a store that forgot it would ignore revocations.
+    /// Returns the store's other parts.
     #[doc(hidden)]
     fn parts(&self) -> Parts<'_>;
 

@@ -10,7 +10,7 @@ use crate::record::Micros;
 pub(crate) const ALL_HANDS: (HandId, HandId) = (HandId([0; 16]), HandId([u8::MAX; 16]));
 
 #[async_trait]
-pub(crate) trait MonthlyPartitions: Send + Sync {
+pub trait MonthlyPartitions: Send + Sync {
     /// Fails if a partition that overlaps the half-open range `ids` is missing. The error says which month it is.
     async fn check_partitions_exist(&self, ids: (HandId, HandId)) -> Result<(), StoreError>;
 }

@@ -1,4 +1,4 @@
-//! The optional parts of a store.
+//! The parts of a store.
 
 use super::months::MonthlyPartitions;
 use super::reports::ReportStore;
@@ -9,66 +9,68 @@ use super::staff::StaffStore;
 use super::stamps::StampStore;
 use super::tournaments::ClockStore;
 use super::webhooks::WebhookStore;
-use super::{CatchUp, Heartbeat, Link, LogAudit, WalletLists};
+use super::{CatchUp, Heartbeat, Link, LogAudit, LogStore, WalletLists};
 
-/// The optional parts of a store. Each kind of data other than records and the signed log has its own small trait. Add
-/// a new kind as a field here, not as a method of `Store`, because a wrapper could forget to forward a method.
-#[derive(Clone, Copy, Default)]
-#[non_exhaustive]
+/// The parts of a store. Each kind of data other than records has its own small trait. Only what SQLite lacks is
+/// optional, so that no check can be skipped because its part is missing.
+#[derive(Clone, Copy)]
 pub struct Parts<'a> {
-    /// The queries for auditing the signed log. If `None`, the audit does not check the log.
-    pub log_audit: Option<&'a dyn LogAudit>,
+    /// The signed log.
+    pub log: &'a dyn LogStore,
     /// The reports that are derived from the feed.
-    pub reports: Option<&'a dyn ReportStore>,
-    /// The queries for auditing the reports.
-    pub(crate) report_audit: Option<&'a dyn ReportAudit>,
-    /// The queries for auditing the rows that no replay reaches.
-    pub(crate) row_audit: Option<&'a dyn RowAudit>,
+    pub reports: &'a dyn ReportStore,
     /// Each webhook's position in the feed.
-    pub webhooks: Option<&'a dyn WebhookStore>,
+    pub webhooks: &'a dyn WebhookStore,
     /// The lists that cover several wallets.
-    pub wallet_lists: Option<&'a dyn WalletLists>,
+    pub wallet_lists: &'a dyn WalletLists,
     /// Suspensions, revocations and pauses.
-    pub staff: Option<&'a dyn StaffStore>,
+    pub staff: &'a dyn StaffStore,
     /// The clocks of tournaments.
-    pub clocks: Option<&'a dyn ClockStore>,
+    pub clocks: &'a dyn ClockStore,
     /// What reveals a copy of the database, and whether the room is held.
-    pub(crate) stamps: Option<&'a dyn StampStore>,
+    pub stamps: &'a dyn StampStore,
+    /// The queries for auditing the signed log, the decks and the chips.
+    pub log_audit: &'a dyn LogAudit,
+    /// The queries for auditing the reports.
+    pub report_audit: &'a dyn ReportAudit,
+    /// The queries for auditing the rows that no replay reaches.
+    pub row_audit: &'a dyn RowAudit,
+    /// Compares the schema with the one that the migrations create.
+    pub schema: &'a dyn SchemaAudit,
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// Checks the link to the database. Only a store that several dealers write to needs it.
     pub heartbeat: Option<&'a dyn Heartbeat>,
     /// The monthly partitions. Only Postgres has them.
-    pub(crate) months: Option<&'a dyn MonthlyPartitions>,
-    /// Compares the schema with the one that the migrations create.
-    pub(crate) schema: Option<&'a dyn SchemaAudit>,
+    pub months: Option<&'a dyn MonthlyPartitions>,
 }
 
 impl<'a> Parts<'a> {
-    pub(crate) fn link(self) -> Option<&'a Link> {
-        self.heartbeat.map(Heartbeat::link)
-    }
-
-    /// Returns the parts that SQLite and Postgres have in common. Both stores call this, so neither can omit one.
-    pub(super) fn for_sql_store<S>(store: &'a S) -> Parts<'a>
+    /// Returns the required parts of a store that implements them all itself.
+    pub fn required<S>(store: &'a S) -> Parts<'a>
     where
+        S: LogStore + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore + StampStore,
         S: LogAudit + ReportAudit + RowAudit + SchemaAudit,
-        S: ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore + StampStore,
     {
         Parts {
-            log_audit: Some(store),
-            reports: Some(store),
-            report_audit: Some(store),
-            row_audit: Some(store),
-            webhooks: Some(store),
-            wallet_lists: Some(store),
-            staff: Some(store),
-            clocks: Some(store),
-            stamps: Some(store),
+            log: store,
+            reports: store,
+            webhooks: store,
+            wallet_lists: store,
+            staff: store,
+            clocks: store,
+            stamps: store,
+            log_audit: store,
+            report_audit: store,
+            row_audit: store,
+            schema: store,
             catch_up: None,
             heartbeat: None,
             months: None,
-            schema: Some(store),
         }
+    }
+
+    pub(crate) fn link(self) -> Option<&'a Link> {
+        self.heartbeat.map(Heartbeat::link)
     }
 }

@@ -6,14 +6,14 @@ use super::tournaments::StoredClock;
 use super::{Row, StoreError};
 
 /// The raw key of a tournament clock: its currency and its start time.
-pub(crate) type ClockKey = (String, i64);
+pub type ClockKey = (String, i64);
 
 /// An encoded leaf in the queue, and the index of a leaf in the log with the same key. If there is no index, the other
 /// leaf is in the queue too.
-pub(crate) type RepeatedLeaf = (Vec<u8>, Option<i64>);
+pub type RepeatedLeaf = (Vec<u8>, Option<i64>);
 
 #[async_trait]
-pub(crate) trait RowAudit: Send + Sync {
+pub trait RowAudit: Send + Sync {
     /// Describes each kind of row whose key the audit's pages would skip, and counts such rows.
     async fn count_keys_out_of_range(&self) -> Result<Vec<(String, i64)>, StoreError>;
 

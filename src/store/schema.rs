@@ -10,7 +10,7 @@ use super::StoreError;
 
 /// Reads only the catalogue, unless a method says otherwise.
 #[async_trait]
-pub(crate) trait SchemaAudit: Send + Sync {
+pub trait SchemaAudit: Send + Sync {
     /// Lists the differences that can change an answer, including missing keys. Returns `Unusable` if this login may
     /// not read the catalogue.
     async fn compare_schema(&self) -> Result<SchemaComparison, StoreError>;
@@ -31,7 +31,7 @@ pub(crate) trait SchemaAudit: Send + Sync {
 }
 
 #[derive(Default, Debug)]
-pub(crate) struct SchemaComparison {
+pub struct SchemaComparison {
     /// One sentence for each difference. Do not reword them, because acknowledgements match their text.
     pub differences: Vec<String>,
     /// The unknown objects of a schema that is newer than this build. A later migration may have added them.
@@ -49,7 +49,7 @@ impl SchemaComparison {
 
 /// A primary key or unique index that is missing, or that no longer rejects duplicates at once.
 #[derive(Debug)]
-pub(crate) struct MissingKey {
+pub struct MissingKey {
     /// A noun phrase, such as "the primary key of wallets".
     pub name: String,
     /// The statements that create the key. `None` if its table is missing too.

@@ -9,7 +9,7 @@ use crate::world::Stopwatch;
 
 /// Identifies one database during one run of its server. Every restore and every failover changes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Instance {
+pub struct Instance {
     pub epoch: Epoch,
     /// The database's OID, which changes if a copy takes the database's name while the server keeps running.
     pub database: i64,
@@ -20,7 +20,7 @@ pub(crate) struct Instance {
 /// What all stamps of a database say together.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub(crate) struct Stamps {
+pub struct Stamps {
     /// Where the stamps were read.
     pub instance: Instance,
     /// Whether there are no stamps.
@@ -47,7 +47,7 @@ impl Stamps {
 
 /// Access to a database's stamps.
 #[async_trait]
-pub(crate) trait StampStore: Send + Sync {
+pub trait StampStore: Send + Sync {
     /// Returns the hosts, ports and database name of the URL, or the path of the file.
     fn address(&self) -> String;
 

@@ -4,7 +4,7 @@
 use super::Commit;
 use super::staff::StaffKind;
 use crate::engine::{Chips, Currency, PlayerId, TableEvent};
-use crate::ledger::{Transfer, TransferKind};
+use crate::ledger::{Transfer, TransferKind, WalletKey};
 use crate::record::TableRecord;
 
 /// Selects the [`SuspensionState`] of player `$1` with wallet `$2`. Returns no row if the player was never suspended.
@@ -25,7 +25,7 @@ pub type SuspensionState = (String, Option<Vec<u8>>);
 /// A commit that may be forbidden if its player is suspended.
 pub struct SuspensionCheck {
     pub player: PlayerId,
-    pub wallet: PlayerId,
+    pub wallet: WalletKey,
     purpose: Purpose,
 }
 
@@ -67,7 +67,7 @@ impl SuspensionCheck {
     }
 
     pub(crate) fn for_play(player: &PlayerId, currency: &Currency) -> SuspensionCheck {
-        SuspensionCheck { player: player.clone(), wallet: player.wallet_key(currency), purpose: Purpose::Play }
+        SuspensionCheck { player: player.clone(), wallet: WalletKey::new(player, currency), purpose: Purpose::Play }
     }
 
     pub(crate) fn for_table_record(TableRecord { event, state, .. }: &TableRecord) -> Option<SuspensionCheck> {
@@ -81,7 +81,7 @@ impl SuspensionCheck {
             _ => return None,
         };
         let player = state.seats[seat].as_ref()?.player.clone();
-        Some(SuspensionCheck { wallet: player.wallet_key(&state.settings.currency), player, purpose })
+        Some(SuspensionCheck { wallet: WalletKey::new(&player, &state.settings.currency), player, purpose })
     }
 
     pub fn verdict(&self, suspension: Option<SuspensionState>) -> SuspensionVerdict {

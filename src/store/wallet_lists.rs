@@ -4,13 +4,14 @@ use async_trait::async_trait;
 
 use super::{StoreError, StoredTransfer, StoredWallet};
 use crate::engine::{Currencies, Currency, PlayerId};
+use crate::ledger::WalletKey;
 use crate::record::{Micros, Seq};
 
 /// A filter for listing wallets.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum WalletFilter {
     /// The wallet with this key.
-    Key(PlayerId),
+    Key(WalletKey),
     /// A player's wallets in all currencies.
     Owner(PlayerId),
     /// All wallets in one currency.
@@ -52,7 +53,7 @@ pub struct TransferCursor {
     /// When the database stored the transfer.
     pub stored_at: Micros,
     /// The key of the transfer's wallet.
-    pub wallet: PlayerId,
+    pub wallet: WalletKey,
     /// The transfer's sequence number in its wallet.
     pub seq: Seq,
 }
@@ -72,7 +73,7 @@ pub trait WalletLists: Send + Sync {
     async fn list_wallets(
         &self,
         filter: &WalletFilter,
-        after: Option<&PlayerId>,
+        after: Option<&WalletKey>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError>;
 

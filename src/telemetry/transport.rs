@@ -12,7 +12,7 @@ use percent_encoding::percent_decode_str;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::runtime::Handle;
-use tokio_rustls::rustls::{ClientConfig, crypto};
+use tokio_rustls::rustls::ClientConfig;
 use tonic::metadata::MetadataMap;
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 use url::Url;
@@ -21,7 +21,7 @@ use super::TelemetryError;
 use super::environment::{Environment, Protocol, Signal, Variable};
 use crate::https::HttpsClient;
 use crate::input;
-use crate::trust::{self, Verifier};
+use crate::trust::{self, Verifier, crypto_provider};
 
 /// The settings for exporting one signal. `T` holds what depends on the protocol.
 pub(super) struct Target<T> {
@@ -197,7 +197,7 @@ impl TlsFiles {
             Some(file) => Verifier::with_curl_rules_for(file.certificates()?).ok_or_else(|| file.expected("a CA"))?,
             None => Verifier::with_curl_rules().map_err(invalid_configuration)?,
         };
-        let tls = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
+        let tls = ClientConfig::builder_with_provider(crypto_provider())
             .with_safe_default_protocol_versions()
             .map_err(invalid_configuration)?
             .dangerous()

@@ -160,8 +160,8 @@ impl Log {
     ///
     /// # Errors
     /// If the store does not support a log. Both built-in stores do.
-    pub fn log_store(&self) -> Result<&dyn LogStore, StoreError> {
-        log_store(&*self.store)
+    pub fn log_store(&self) -> &dyn LogStore {
+        self.store.parts().log
     }
 
     fn fork_error(&self) -> Option<LogError> {
@@ -187,8 +187,4 @@ impl Log {
             hashed.fork.take().is_some() || has_grown
         });
     }
-}
-
-fn log_store(store: &dyn Store) -> Result<&dyn LogStore, StoreError> {
-    store.log().ok_or_else(|| StoreError::Unusable("this kind of store has no log".to_owned()))
 }

@@ -27,7 +27,7 @@ impl Log {
     /// `NotSigned` if there is no checkpoint. `Forked` if a proof is requested, but this dealer knows of a fork or
     /// lacks the hashes.
     pub async fn checkpoint(&self, old_size: u64) -> Result<LatestCheckpoint, LogError> {
-        let store = self.log_store()?;
+        let store = self.log_store();
         let (note, checkpoint) = parse_checkpoint(store.read_log_state().await?)?;
         if let Some(fork) = self.fork_error()
             && (1..=checkpoint.head().size).contains(&old_size)
@@ -45,7 +45,7 @@ impl Log {
     /// `NotSigned` or `NotLoggedYet` if no checkpoint covers the leaf, `Differs` if the log has a different leaf or
     /// none, and `Forked` if the proof does not verify.
     pub async fn prove_inclusion(&self, leaf: &Leaf) -> Result<Inclusion, LogError> {
-        let store = self.log_store()?;
+        let store = self.log_store();
         let bytes = leaf.encode();
 
         // Read the queue before the log, so that a leaf that moves from the queue to the log in between is not reported
@@ -82,7 +82,7 @@ impl Log {
     /// # Errors
     /// `Forked` if leaves or hashes are missing.
     pub async fn tree_at(&self, size: u64) -> Result<Option<Frontier>, LogError> {
-        let store = self.log_store()?;
+        let store = self.log_store();
         let stored = store.read_log_state().await?;
         if size > stored.leaves {
             return Ok(None);
@@ -98,7 +98,7 @@ impl Log {
     /// # Errors
     /// `Forked` if a leaf is missing.
     pub async fn leaves(&self, indexes: Range<u64>) -> Result<Vec<Vec<u8>>, LogError> {
-        read_leaves(self.log_store()?, indexes).await
+        read_leaves(self.log_store(), indexes).await
     }
 }
 

@@ -38,8 +38,10 @@ pub fn keys_for_checkpoint(roots: &[Signer], stored_checkpoint: Option<&str>) ->
 /// # Errors
 /// If the checkpoint cannot be read. Do not fall back to the roots, because their log may have ended.
 pub async fn keys_for_store(roots: &[Signer], store: &dyn Store) -> Result<Vec<Signer>, StoreError> {
-    let Some(log) = store.log().filter(|_| !roots.is_empty()) else { return Ok(roots.to_vec()) };
-    Ok(keys_for_checkpoint(roots, log.read_log_state().await?.checkpoint.as_deref()))
+    if roots.is_empty() {
+        return Ok(Vec::new());
+    }
+    Ok(keys_for_checkpoint(roots, store.parts().log.read_log_state().await?.checkpoint.as_deref()))
 }
 
 /// Returns the verifier keys of the roots, followed by those of each release.

@@ -31,10 +31,6 @@ impl Log {
     /// Advances the log forever. Writes one log line when a problem appears and one when it is resolved. Database
     /// outages are reported elsewhere.
     pub async fn run(&self) {
-        if self.store.log().is_none() {
-            return std::future::pending().await;
-        }
-
         let _only_runner = self.runner.lock().await;
         let mut reported = None;
         loop {
@@ -92,7 +88,7 @@ impl Log {
     /// without a person's approval: the signature vouches for no entries, and concurrent callers cannot replace each
     /// other's checkpoint.
     pub(crate) async fn start_if_empty(&self) -> Result<(), StoreError> {
-        let store = self.log_store()?;
+        let store = self.log_store();
         let head = Head::default();
         let stored = store.read_log_state().await?;
         if stored.is_empty() {
@@ -109,7 +105,7 @@ impl Log {
     /// `NameTaken` if the stored checkpoint has the name of this log's keys, because two different histories must never
     /// be signed under the same name.
     pub async fn reset(&self) -> Result<(), LogError> {
-        let store = self.log_store()?;
+        let store = self.log_store();
         match SigningState::from_checkpoint(store.read_log_state().await?.checkpoint.as_deref(), &self.keys) {
             Ok(SigningState::NotStarted) => store.reset_tree().await?,
             Ok(SigningState::NoKey) => return Err(LogError::NotSigned),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::checks::{check_all_leaves, load_and_verify_tree};
 use super::signing::SigningState;
-use super::{Log, LogError, RecentTiles, keys_for_checkpoint, log_store, release_time};
+use super::{Log, LogError, RecentTiles, keys_for_checkpoint, release_time};
 use crate::evidence::{Head, Signer};
 use crate::record::Micros;
 use crate::store::Store;
@@ -26,7 +26,7 @@ impl VerifiedLog {
     /// `NotSigned` unless `roots`, or the keys derived from them, have signed the checkpoint. `Forked` if the log
     /// contradicts it.
     pub async fn read(store: &dyn Store, roots: &[Signer]) -> Result<VerifiedLog, LogError> {
-        let store = log_store(store)?;
+        let store = store.parts().log;
         let stored = store.read_log_state().await?;
         let keys = keys_for_checkpoint(roots, stored.checkpoint.as_deref());
         let signing = SigningState::from_checkpoint(stored.checkpoint.as_deref(), &keys)?;

@@ -42,7 +42,7 @@ pub(super) enum SigningPolicy {
 
 impl Log {
     pub(super) async fn advance_log(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
-        let store = self.log_store()?;
+        let store = self.log_store();
         let mut known = self.known.lock().await;
         self.admit().await?;
         let (stored, append_progress) = append_batch_and_read_state(store).await?;

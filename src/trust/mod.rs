@@ -3,11 +3,13 @@
 mod verifier;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use rustls_native_certs::{load_certs_from_paths, load_native_certs};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tokio_rustls::rustls::RootCertStore;
+use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 
 use crate::input;
 
@@ -19,6 +21,13 @@ pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or 
 
 /// The system's CA bundle on macOS, which has no certificate directory.
 const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";
+
+/// Returns the cryptography of all TLS connections. It has no post-quantum key exchange, for which rustls needs
+/// aws-lc-rs. That would be a second library beside ring, which signs the log and verifies tokens.
+#[expect(deprecated, reason = "rustls deprecates ring only for the lack of post-quantum algorithms")]
+pub fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
+}
 
 /// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. The system's CAs are
 /// left out only if both `SSL_CERT_FILE` and `SSL_CERT_DIR` are set. This matches OpenSSL, which finds them in both a
@@ -68,7 +77,9 @@ pub(crate) fn native_ca_certificates() -> Vec<CertificateDer<'static>> {
 
 /// Returns the certificates in a PEM file, or none if it cannot be read.
 fn read_pem_file(file: Option<&Path>) -> Vec<CertificateDer<'static>> {
-    let pem = file.and_then(|file| std::fs::read(file).and_then(input::normalise_encoding).ok()).unwrap_or_default();
+    let pem = file
+        .and_then(|file| std::fs::read(file).and_then(|bytes| input::decode_parts(&bytes)).ok())
+        .unwrap_or_default();
     CertificateDer::pem_slice_iter(&pem).map_while(Result::ok).collect()
 }
 

@@ -1,5 +1,6 @@
 //! Verifies a server's certificate against the given roots, and no others.
 
+use super::crypto_provider;
 use std::sync::Arc;
 
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, ServerName, TrustAnchor, UnixTime};
@@ -66,7 +67,7 @@ impl Verifier {
         revoked: Vec<CertificateRevocationListDer<'static>>,
         rules: Emulation,
     ) -> Result<Verifier, VerifierBuilderError> {
-        let provider = Arc::new(crypto::ring::default_provider());
+        let provider = crypto_provider();
         let algorithms = provider.signature_verification_algorithms;
         let Some(roots) = roots else { return Ok(Verifier { roots: Vec::new(), chain: None, rules, algorithms }) };
         let mut store = RootCertStore::empty();

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{anyhow, ensure};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -112,10 +112,8 @@ impl Sender {
             }
         }
 
-        if let Ok(store) = self.store() {
-            // If the release fails, the lease simply expires.
-            let _ = timeout(SHUTDOWN_GRACE, store.release_lease(&self.holder)).await;
-        }
+        // If the release fails, the lease simply expires.
+        let _ = timeout(SHUTDOWN_GRACE, self.store().release_lease(&self.holder)).await;
     }
 
     async fn try_deliver_next_post(&mut self) -> anyhow::Result<NextStep> {
@@ -151,11 +149,11 @@ impl Sender {
     /// Reads the webhook's row, creating it if the name is new.
     async fn load_or_register_webhook(&self) -> anyhow::Result<StoredWebhook> {
         loop {
-            if let Some(stored) = self.store()?.load_webhook(&self.holder).await? {
+            if let Some(stored) = self.store().load_webhook(&self.holder).await? {
                 return Ok(stored);
             }
             let cursor = Feed::open(Arc::clone(&self.log), self.start).await?.cursor();
-            self.store()?.register_webhook(&self.holder.webhook, cursor).await?;
+            self.store().register_webhook(&self.holder.webhook, cursor).await?;
         }
     }
 
@@ -178,7 +176,7 @@ impl Sender {
 
         if to != TimeCorrection::default() {
             tracing::info!(webhook = self.receiver.name, "the database's clock has jumped: correcting stored times");
-            self.store()?.apply_time_correction(&self.holder.webhook, &found, to).await?;
+            self.store().apply_time_correction(&self.holder.webhook, &found, to).await?;
         }
         Ok(stored)
     }
@@ -187,7 +185,7 @@ impl Sender {
     /// damaged or repaired.
     async fn clear_unreachable_post_end(&self, stored: &StoredWebhook) -> anyhow::Result<()> {
         let (Some(end), first) = (stored.post_end, stored.cursor.size) else { return Ok(()) };
-        let last = self.log.log_store()?.read_log_state().await?.leaves.min(first + MAX_ENTRIES as u64);
+        let last = self.log.log_store().read_log_state().await?.leaves.min(first + MAX_ENTRIES as u64);
         if end <= first || end > last {
             tracing::warn!(
                 webhook = self.receiver.name,
@@ -195,7 +193,7 @@ impl Sender {
                 "the previous webhook delivery cannot be retried because its range of entries is invalid; building a \
                  new delivery"
             );
-            self.store()?.set_delivery_end(&self.holder, end, None).await?;
+            self.store().set_delivery_end(&self.holder, end, None).await?;
         }
         Ok(())
     }
@@ -206,7 +204,7 @@ impl Sender {
     async fn claim_delivery(&self, post: &Post) -> anyhow::Result<bool> {
         let limit = self.receiver.timeout;
         let began = Stopwatch::start();
-        let is_claimed = self.store()?.claim_delivery(&self.holder, post.from, post.to.size, limit * 2).await?;
+        let is_claimed = self.store().claim_delivery(&self.holder, post.from, post.to.size, limit * 2).await?;
         ensure!(began.elapsed() < limit, "acquiring the webhook's delivery lease exceeded --webhook-timeout-ms");
         Ok(is_claimed)
     }
@@ -221,7 +219,7 @@ impl Sender {
                 if failures > 0 {
                     tracing::info!(webhook, index, failures, "the receiver accepts posts again");
                 }
-                Ok(self.store()?.acknowledge_delivery(&self.holder, post.to, post.is_last).await?)
+                Ok(self.store().acknowledge_delivery(&self.holder, post.to, post.is_last).await?)
             }
             Err(failure) => self.back_off(post, failures, failure).await,
         }
@@ -247,7 +245,7 @@ impl Sender {
                 "webhook delivery failed, splitting the post and retrying in {pause:.1?}: {error}"
             );
             let end = self.outbox.as_ref().map(|outbox| outbox.end_index_within(self.limit.bytes()));
-            self.store()?.set_delivery_end(&self.holder, post.to.size, end).await?;
+            self.store().set_delivery_end(&self.holder, post.to.size, end).await?;
         } else if is_too_large(&error) {
             let advice =
                 format!("The post's only entry is never skipped: configure the receiver to accept {bytes} bytes");
@@ -256,7 +254,7 @@ impl Sender {
             tracing::warn!(webhook, index, bytes, "webhook delivery failed, retrying in {pause:.1?}: {error}");
         }
 
-        Ok(self.store()?.back_off(&self.holder, pause).await?)
+        Ok(self.store().back_off(&self.holder, pause).await?)
     }
 
     /// Logs a problem on the dealer's side, once per problem. Also marks the webhook as stalled, so that its lag grows
@@ -278,7 +276,7 @@ impl Sender {
         status.stalled = if error.is_some() { Some(status.stalled.unwrap_or_else(Stopwatch::start)) } else { None };
     }
 
-    fn store(&self) -> anyhow::Result<&dyn WebhookStore> {
-        self.log.store().parts().webhooks.context("this kind of store does not support webhooks")
+    fn store(&self) -> &dyn WebhookStore {
+        self.log.store().parts().webhooks
     }
 }

@@ -17,6 +17,7 @@ use razz_dealer::internal::store::{HandQuery, Store};
 use razz_dealer::internal::world::{Stopwatch, World};
 use sqlx::types::Uuid;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
+use support::wallet_of;
 
 const MONTHS: i32 = 120;
 const HANDS_A_MONTH: i32 = 83_334;
@@ -121,7 +122,7 @@ async fn send_request(dealer: &Dealer, table: TableId, players: &[PlayerId]) -> 
     };
     dealer.create_table(table, settings.into(), &context()).await.expect("a table");
     for (seat, player) in (1..).zip(players) {
-        dealer.deposit(player.clone(), chips(1_000), &context()).await.expect("a deposit");
+        dealer.deposit(wallet_of(player), chips(1_000), &context()).await.expect("a deposit");
         let sit = TableCommand::TakeSeat { seat: Seat::new(seat), player: player.clone(), chips: chips(1_000) };
         dealer.change_table(table, sit, &context()).await.expect("a seat");
     }

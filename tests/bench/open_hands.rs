@@ -12,6 +12,7 @@ use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::internal::world::World;
+use support::wallet_of;
 
 /// The number of concurrent callers.
 const CALLERS: u32 = 128;
@@ -34,7 +35,7 @@ async fn measure_open_hands(tables: u32) {
     for seat in 1..=6 {
         for caller in 0..CALLERS {
             let chips = Chips::new(1_000_000_000).expect("chips");
-            dealer.deposit(player_id(caller, seat), chips, &context("in")).await.expect("a deposit");
+            dealer.deposit(wallet_of(&player_id(caller, seat)), chips, &context("in")).await.expect("a deposit");
         }
     }
     let before = resident_mib();

@@ -71,7 +71,7 @@ fn transfers_sql(since: i64, time: &str, binary: &str) -> String {
 }
 
 async fn measure_load(name: &str, store: &dyn Store, hands: &[Facts], add_transfers: impl AsyncFn(i64)) {
-    let reports = store.parts().reports.expect("reports");
+    let reports = store.parts().reports;
     let mut now = START;
     for (round, hands) in (1..).zip(hands.chunks(100_000)) {
         let since = now;
@@ -90,7 +90,7 @@ async fn measure_load(name: &str, store: &dyn Store, hands: &[Facts], add_transf
 }
 
 async fn time_books(store: &dyn Store, period: &Period) {
-    let snapshot = Snapshot::load(store.parts().reports.expect("reports"), 0).await.expect("a snapshot");
+    let snapshot = Snapshot::load(store.parts().reports, 0).await.expect("a snapshot");
     for (name, player) in [("books by day", None), ("a statement by day", PlayerId::new(&player_id(0)))] {
         time_report(name, async || {
             let mut books = PeriodBooks::new(period.clone(), TimeZone::get("Europe/Berlin").ok(), Micros(START));
@@ -100,7 +100,7 @@ async fn time_books(store: &dyn Store, period: &Period) {
         .await;
     }
 
-    let lists = store.parts().wallet_lists.expect("lists");
+    let lists = store.parts().wallet_lists;
     let currencies = Currencies::One(Currency::default());
     let query = PaymentQuery { currencies, from: Some(Micros(START)), until: None, oldest_first: false };
     for (name, rows) in [("a page of payments", 1_000), ("a page of a search for a caller", 4_000)] {

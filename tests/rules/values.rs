@@ -6,6 +6,7 @@ use razz_dealer::internal::engine::{
 };
 use razz_dealer::internal::ledger::{Transfer, TransferKind};
 use support::test_dealer::{chips, player, settings};
+use support::wallet_of;
 
 #[test]
 fn division_by_no_chips_gives_zero() {
@@ -24,7 +25,11 @@ fn transfer_keeps_a_balance_in_range() {
     ];
 
     for (kind, before, after) in cases {
-        assert_eq!(Transfer::for_wallet(&player(1), Chips::ONE, kind).balance_after(before), after, "{kind:?}");
+        assert_eq!(
+            Transfer::for_wallet(&wallet_of(&player(1)), Chips::ONE, kind).balance_after(before),
+            after,
+            "{kind:?}"
+        );
     }
 }
 

@@ -6,6 +6,7 @@ use razz_dealer::internal::store::Store;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TestDb, player};
 use support::wait::{eventually_blocking, eventually_within};
+use support::wallet_of;
 
 const SHORT_TIMEOUT: Duration = Duration::from_millis(20);
 
@@ -14,10 +15,9 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(20);
 async fn faulty_store_delegates_to_its_inner_store() {
     let db = TestDb::postgres().await;
     let store = FaultyStore::new(db.store().await, Fault::Block, 0);
-    assert!(store.log().is_some());
     let parts = store.parts();
-    assert!(parts.log_audit.and(parts.reports).and(parts.webhooks).and(parts.wallet_lists).is_some());
-    let (epoch, _) = store.wallet(&player(1)).await.expect("a wallet");
+    assert!(parts.catch_up.is_some() && parts.heartbeat.is_some() && parts.months.is_some());
+    let (epoch, _) = store.wallet(&wallet_of(&player(1))).await.expect("a wallet");
     store.confirm(epoch).await.expect("durable");
     store.close().await;
     store.confirm(epoch).await.expect_err("a closed store confirms nothing");

@@ -19,6 +19,7 @@ use support::command;
 use support::test_dealer::{TestDb, player};
 use support::test_server::TestServer;
 use support::wait::eventually;
+use support::wallet_of;
 
 use crate::fleet::STEP;
 use crate::memory::{Data, MemoryStore};
@@ -161,7 +162,7 @@ async fn serve_copy(db: &TestDb, run: &MemoryStore) -> TestServer {
     }
 
     let store = db.store().await;
-    let (epoch, _) = store.wallet(&player(1)).await.expect("the epoch");
+    let (epoch, _) = store.wallet(&wallet_of(&player(1))).await.expect("the epoch");
     let journal = run.data().journal.take().expect("a journal");
     for (_, commit) in journal {
         store.commit(epoch, commit).await.expect("a commit");

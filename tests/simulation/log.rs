@@ -87,7 +87,7 @@ fn expected_leaves(data: &Data) -> Vec<Vec<u8>> {
     });
     let wallets = data.wallets.iter().flat_map(|(player, row)| {
         let records = row.records.iter().map(|transfer| &transfer.stored);
-        records.map(|stored| (Subject::Wallet { player: player.clone(), seq: stored.record.seq }, stored))
+        records.map(|stored| (Subject::Wallet { key: player.clone(), seq: stored.record.seq }, stored))
     });
     let all = hands.chain(tables).chain(wallets);
     let mut leaves: Vec<_> = all.map(|(subject, stored)| Leaf { subject, hash: stored.record.hash }.encode()).collect();

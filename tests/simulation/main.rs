@@ -34,7 +34,6 @@ use std::rc::Rc;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use razz_dealer::internal::audit;
 use razz_dealer::internal::engine::Currency;
 use razz_dealer::internal::evidence::verdict_with_warnings;
 use razz_dealer::internal::fairness::Root;
@@ -144,7 +143,7 @@ fn simulate(seed: u64, start: &dyn Fn(&Rc<Fleet>, &mut Callers)) -> (u64, Hash, 
         log::check_log(&fleet.store.data());
         assert_eq!(fleet.store.data().deposited, deposited, "each deposit and withdrawal was carried out once");
 
-        let audited = audit::reconcile(&*fleet.store, None, &mut |_| {}).await.expect("it can be read");
+        let audited = fleet.store.reconcile(None).await;
         let findings: Vec<_> = audited.findings.iter().map(ToString::to_string).collect();
         assert!(findings.is_empty(), "{findings:#?}");
         assert!(fleet.checker.compared.load(Ordering::Relaxed) > 0, "no table was caught up");

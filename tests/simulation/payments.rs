@@ -10,6 +10,7 @@ use razz_dealer::internal::dealer::{Dealer, DealerError, Payment};
 use razz_dealer::internal::engine::{Currency, PlayerId};
 use razz_dealer::internal::lab::players::Dice;
 use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
+use support::wallet_of;
 
 use crate::caller::{Caller, context};
 use crate::fleet::{Fleet, STEP, is_retryable};
@@ -49,7 +50,7 @@ impl Cashier {
     /// Returns the wallet's last sequence number and balance, and whether it has a payment with this ID.
     fn inspect(&self, id: &str) -> (Seq, i64, bool) {
         let data = self.fleet.store.data();
-        let records = data.wallets.get(&self.wallet).map_or(&[][..], |wallet| &wallet.records);
+        let records = data.wallets.get(&wallet_of(&self.wallet)).map_or(&[][..], |wallet| &wallet.records);
         let has_id = records.iter().any(|row| row.stored.request.as_ref().is_some_and(|key| key.id == id));
         (Seq(records.len() as u64), records.iter().map(|row| row.transfer.gain()).sum(), has_id)
     }
@@ -58,7 +59,7 @@ impl Cashier {
     async fn pay(&mut self, id: String) -> Option<Stalled> {
         let (seq, balance, _) = self.inspect(&id);
         let kind = if self.dice.chance(40) { TransferKind::Deposit } else { TransferKind::Withdrawal };
-        let transfer = Transfer::for_wallet(&self.wallet, chips(1 + self.dice.below(100)), kind);
+        let transfer = Transfer::for_wallet(&wallet_of(&self.wallet), chips(1 + self.dice.below(100)), kind);
         let expected_seq = self.dice.chance(70).then_some(seq);
 
         let (dealer, context) = (self.fleet.new_dealer(self.dice.below(1_000_000)), context(&id));

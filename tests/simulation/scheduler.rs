@@ -6,15 +6,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
-use razz_dealer::internal::engine::PlayerId;
 use razz_dealer::internal::lab::players::Dice;
-use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
-    ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
+    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
     SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
-    Total, TransferQuery,
+    TransferQuery,
 };
 use tokio::sync::oneshot;
 
@@ -149,7 +148,7 @@ impl Store for SimulatedStore {
         self.read(self.store.hand_id(table, number)).await
     }
 
-    async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
+    async fn wallet(&self, player: &WalletKey) -> Result<(Epoch, StoredWallet), StoreError> {
         self.read(self.store.wallet(player)).await
     }
 
@@ -157,7 +156,7 @@ impl Store for SimulatedStore {
         self.read(self.store.table_request(table, key)).await
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
+    async fn wallet_request(&self, player: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.read(self.store.wallet_request(player, key)).await
     }
 
@@ -223,10 +222,6 @@ impl Store for SimulatedStore {
         self.read(self.store.oldest_dealer_schema()).await
     }
 
-    fn log(&self) -> Option<&dyn LogStore> {
-        Some(self)
-    }
-
     fn announce(&self, table: TableId) {
         self.store.announce(table);
     }
@@ -244,12 +239,14 @@ impl Store for SimulatedStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        let mut parts = self.store.parts();
-        parts.staff = Some(self);
-        parts.clocks = Some(self);
-        parts.catch_up = Some(self);
-        parts.heartbeat = Some(self);
-        parts
+        Parts {
+            log: self,
+            staff: self,
+            clocks: self,
+            catch_up: Some(self),
+            heartbeat: Some(self),
+            ..self.store.parts()
+        }
     }
 
     async fn maintain(&self) -> Result<(), StoreError> {
@@ -286,10 +283,6 @@ impl AuditReads for SimulatedStore {
 
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         self.store.strays(limit).await
-    }
-
-    async fn total(&self) -> Result<Total, StoreError> {
-        self.store.total().await
     }
 }
 

@@ -7,6 +7,7 @@ use razz_dealer::internal::engine::{Chips, PlayerId, Preset, Seat, Settings, Sta
 use razz_dealer::internal::fairness::SealingKey;
 use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::world::World;
+use support::wallet_of;
 
 use crate::memory::MemoryStore;
 
@@ -35,7 +36,7 @@ async fn retries_and_proofs_do_not_read_later_table_records() {
     let players = Seat::all().take(2).map(|seat| (seat, PlayerId::new(&format!("p{seat}")).expect("an id")));
     let players: Vec<(Seat, PlayerId)> = players.collect();
     for (seat, player) in players.clone() {
-        dealer.deposit(player.clone(), chips(100), &context("deposit")).await.expect("a deposit");
+        dealer.deposit(wallet_of(&player), chips(100), &context("deposit")).await.expect("a deposit");
         let sit = TableCommand::TakeSeat { seat: Some(seat), player, chips: chips(100) };
         dealer.change_table(TABLE, sit, &context(&format!("sit {seat}"))).await.expect("a seat");
     }

@@ -17,6 +17,7 @@ use razz_dealer::internal::ledger::{HandId, TableId};
 use razz_dealer::internal::record::Tip;
 use razz_dealer::internal::replay::PlayedHand;
 use razz_dealer::internal::store::{StoredRecord, TransferQuery, TransferScope};
+use support::wallet_of;
 use tokio::task::{JoinSet, LocalSet};
 
 use crate::caller::{Caller, context};
@@ -72,7 +73,8 @@ impl Fact {
             Fact::Table(id, tip) => data.tables.get(id).is_some_and(|table| contains(&table.records, tip)),
             Fact::Hand(id, tip) => data.hands.get(id).is_some_and(|hand| contains(&hand.records, tip)),
             Fact::Wallet(player, tip) => {
-                *tip == Tip::default() || transfers(player).any(|transfer| transfer.stored.record.tip() == *tip)
+                *tip == Tip::default()
+                    || transfers(&wallet_of(player)).any(|transfer| transfer.stored.record.tip() == *tip)
             }
             Fact::Turn(id, count, player) => {
                 let Some(stored) = data.hands.get(id).and_then(|hand| hand.records.get(..*count)) else { return false };
@@ -82,7 +84,7 @@ impl Fact {
             }
             Fact::Balance(player, balance) => {
                 let mut balances = vec![0];
-                for stored in transfers(player) {
+                for stored in transfers(&wallet_of(player)) {
                     balances.push(balances[balances.len() - 1] + stored.transfer.gain());
                 }
                 balances.contains(balance)
@@ -136,22 +138,22 @@ impl Observer {
                 }
             }
             Source::Wallet => {
-                let wallet = self.receive(dealer, dealer.wallet(&player)).await?;
+                let wallet = self.receive(dealer, dealer.wallet(&wallet_of(&player))).await?;
                 self.see(Fact::Wallet(player, wallet.tip));
             }
             Source::Payments => {
-                let all = TransferQuery::all(TransferScope::wallet(player.clone()));
+                let all = TransferQuery::all(TransferScope::wallet(wallet_of(&player)));
                 let newest = TransferQuery { oldest_first: false, ..all };
                 for transfer in self.receive(dealer, dealer.transfers(&newest, None, 1)).await?.transfers {
                     self.see(Fact::Wallet(player.clone(), transfer.stored.record.tip()));
                 }
             }
             Source::Withdrawal => {
-                let wallet = self.receive(dealer, dealer.withdraw(player.clone(), chips(1), &context)).await?;
+                let wallet = self.receive(dealer, dealer.withdraw(wallet_of(&player), chips(1), &context)).await?;
                 self.see(Fact::Wallet(player, wallet.tip));
             }
             Source::Overdraft => {
-                let overdraft = dealer.withdraw(player.clone(), chips(1_000_000), &context);
+                let overdraft = dealer.withdraw(wallet_of(&player), chips(1_000_000), &context);
                 if let Err(DealerError::BalanceTooLow { balance, .. }) = self.receive(dealer, overdraft).await {
                     self.see(Fact::Balance(player, balance));
                 }

@@ -16,6 +16,7 @@ use std::time::Duration;
 use razz_dealer::internal::dealer::{Decks, TableWatch};
 use razz_dealer::internal::engine::{Settings, TableCommand, Viewer};
 use support::test_dealer::{HOUR_MS, TestDealer, chips, context, player, sealing_key, settings, viewer};
+use support::wallet_of;
 use tokio::time::timeout;
 
 use crate::memory::MemoryStore;
@@ -69,7 +70,7 @@ async fn spectator_who_takes_seat_sees_deal_without_delay() {
     let dealer = dealer_with_players(1, HOUR_MS).await;
     let mut watch = dealer.watch(&viewer(2), None).await;
 
-    dealer.dealer.deposit(player(2), chips(500), &context()).await.expect("a deposit");
+    dealer.dealer.deposit(wallet_of(&player(2)), chips(500), &context()).await.expect("a deposit");
     dealer.change(TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(500) }).await.expect("a seat");
     dealer.deal().await;
 

@@ -7,14 +7,13 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
-use razz_dealer::internal::engine::PlayerId;
-use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords,
-    ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, Row,
-    SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
-    StoredWallet, Total, TransferQuery,
+    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, Row, SealedDeck,
+    SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
+    TransferQuery,
 };
 use razz_dealer::internal::world::World;
 use tokio::sync::Notify;
@@ -190,7 +189,7 @@ impl Store for FaultyStore {
         self.store.hand_id(table, number).await
     }
 
-    async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
+    async fn wallet(&self, player: &WalletKey) -> Result<(Epoch, StoredWallet), StoreError> {
         self.check_readable()?;
         self.store.wallet(player).await
     }
@@ -200,7 +199,7 @@ impl Store for FaultyStore {
         self.store.table_request(table, key).await
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
+    async fn wallet_request(&self, player: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.check_readable()?;
         self.store.wallet_request(player, key).await
     }
@@ -265,10 +264,6 @@ impl Store for FaultyStore {
             return Err(StoreError::OutcomeUnknown);
         }
         self.store.confirm(epoch).await
-    }
-
-    fn log(&self) -> Option<&dyn LogStore> {
-        self.store.log()
     }
 
     fn announce(&self, table: TableId) {
@@ -342,10 +337,6 @@ impl AuditReads for FaultyStore {
 
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         self.store.strays(limit).await
-    }
-
-    async fn total(&self) -> Result<Total, StoreError> {
-        self.store.total().await
     }
 }
 

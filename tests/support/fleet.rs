@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use razz_dealer::internal::audit::{self, Finding};
+use razz_dealer::internal::audit::Finding;
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::Dealer;
 use razz_dealer::internal::grpc::Incoming;
@@ -98,7 +98,7 @@ impl Fleet {
     /// Audits the whole database and returns the findings.
     pub async fn findings(&self) -> Vec<Finding> {
         let store = self.database.store().await;
-        let reconciled = audit::reconcile(&*store as &dyn Store, None, &mut |_| {}).await.expect("reconciled");
+        let reconciled = crate::audits::reconcile(&*store as &dyn Store, None).await;
         assert!(reconciled.progress.records > 0, "there is something to reconcile");
         store.close().await;
         reconciled.findings

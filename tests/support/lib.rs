@@ -19,6 +19,7 @@
     reason = "only tests use this, and a helper fails its test by a panic"
 )]
 
+pub mod audits;
 pub mod codec;
 pub mod collector;
 pub mod command;
@@ -57,6 +58,9 @@ pub mod witness;
 
 use std::path::{Path, PathBuf};
 
+use razz_dealer::engine::PlayerId;
+use razz_dealer::ledger::WalletKey;
+
 /// Returns the root directory of the repository.
 pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/support")
@@ -72,4 +76,14 @@ pub fn source_files(folder: impl AsRef<Path>, extension: &str) -> Vec<PathBuf> {
     paths.retain(|path| path.extension().is_some_and(|end| end == extension));
     paths.sort();
     paths
+}
+
+/// Parses the key of a wallet, such as `ann` or `ann EUR`.
+pub fn wallet_key(text: &str) -> WalletKey {
+    WalletKey::parse(text).expect("the key of a wallet")
+}
+
+/// Returns the key of a player's wallet in the default currency.
+pub fn wallet_of(player: &PlayerId) -> WalletKey {
+    WalletKey::in_default_currency(player)
 }

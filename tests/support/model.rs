@@ -8,7 +8,7 @@ use razz_dealer::internal::engine::{
     Stakes, Table, TableCommand, TableEvent, TableSettings,
 };
 use razz_dealer::internal::fairness::{DeckSecret, HandRef, SealingKey, Seed, seal};
-use razz_dealer::internal::ledger::{HOUSE, HandId, TableId, Transfer, TransferKind, results};
+use razz_dealer::internal::ledger::{HOUSE, HandId, TableId, Transfer, TransferKind, WalletKey, results};
 use razz_dealer::internal::record::{
     ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Stream, TableRecord, Tip, WalletRecord,
 };
@@ -19,6 +19,7 @@ use razz_dealer::internal::store::{
 use razz_dealer::internal::world::World;
 
 use crate::test_dealer::HOUR_MS;
+use crate::wallet_of;
 
 /// The expected state of a table, its latest hand and its players' wallets in the store.
 #[derive(Clone)]
@@ -27,7 +28,7 @@ pub struct Model {
     pub table: Table,
     pub tip: Tip,
     pub hand: Option<Hand>,
-    pub wallets: BTreeMap<PlayerId, PlayedWallet>,
+    pub wallets: BTreeMap<WalletKey, PlayedWallet>,
     /// The key that the next deck is sealed with.
     pub key: SealingKey,
     pub epoch: Epoch,
@@ -85,10 +86,10 @@ pub fn settings() -> Settings {
 
 /// Builds the next transfer of `wallet`, without checking that the balance covers it.
 pub fn transfer(wallet: &PlayedWallet, request: &RequestKey, amount: Chips, kind: TransferKind) -> NewTransfer {
-    let transfer = Transfer::for_wallet(&wallet.player, amount, kind);
+    let transfer = Transfer::for_wallet(&wallet.key, amount, kind);
     let balance = transfer.balance_after(wallet.balance).unwrap_or(Chips::ZERO);
     let bytes = WalletRecord { origin: origin(request), transfer: transfer.clone(), balance }.encode();
-    let record = ChainedRecord::next(&Stream::Wallet(wallet.player.clone()), wallet.tip, bytes);
+    let record = ChainedRecord::next(&Stream::Wallet(wallet.key.clone()), wallet.tip, bytes);
     NewTransfer { previous: wallet.tip.hash, record, transfer, request: request.clone() }
 }
 
@@ -97,7 +98,7 @@ impl Model {
     pub async fn new(store: &dyn Store, number: u16) -> Model {
         let mut id = [7; 16];
         id[..2].copy_from_slice(&number.to_be_bytes());
-        let (epoch, _) = store.wallet(&player(HOUSE)).await.expect("a wallet");
+        let (epoch, _) = store.wallet(&wallet_of(&player(HOUSE))).await.expect("a wallet");
         let id = TableId(id);
         let table = Table::new(settings(), Micros(World::system().now()));
         let key = SealingKey::new([1; 32]);
@@ -184,7 +185,7 @@ impl Model {
     fn apply_transfer(&mut self, new: &NewTransfer) {
         let mut wallet = self.wallet(&new.transfer.wallet());
         wallet.take(&new.record).expect("the next transfer");
-        self.wallets.insert(wallet.player.clone(), wallet);
+        self.wallets.insert(wallet.key.clone(), wallet);
     }
 
     /// Returns the ID of the player for `seat`. No other seat or table uses the same player or wallet.
@@ -197,17 +198,17 @@ impl Model {
     }
 
     /// Returns the expected state of the wallet whose key is `player`.
-    pub fn wallet(&self, player: &PlayerId) -> PlayedWallet {
+    pub fn wallet(&self, player: &WalletKey) -> PlayedWallet {
         self.wallets.get(player).cloned().unwrap_or_else(|| PlayedWallet::empty(player.clone()))
     }
 
     pub fn deposit(&self, seat: u8, request: &str, amount: i64) -> Commit {
-        let wallet = self.wallet(&self.player(seat).wallet_key(&self.currency()));
+        let wallet = self.wallet(&WalletKey::new(&self.player(seat), &self.currency()));
         Commit::Transfer(Box::new(transfer(&wallet, &request_key(request), chips(amount), TransferKind::Deposit)))
     }
 
     pub fn withdraw(&self, seat: u8, request: &str, amount: i64) -> Commit {
-        let wallet = self.wallet(&self.player(seat).wallet_key(&self.currency()));
+        let wallet = self.wallet(&WalletKey::new(&self.player(seat), &self.currency()));
         Commit::Transfer(Box::new(transfer(&wallet, &request_key(request), chips(amount), TransferKind::Withdrawal)))
     }
 
@@ -266,7 +267,7 @@ impl Model {
         };
         let moved = moved.filter(|(_, chips, _)| !chips.is_zero());
         let transfer = moved.map(|(player, chips, kind)| {
-            transfer(&self.wallet(&player.wallet_key(&state.settings.currency)), &request, chips, kind)
+            transfer(&self.wallet(&WalletKey::new(&player, &state.settings.currency)), &request, chips, kind)
         });
         let players = PerSeat::from_fn(|seat| state.seats[seat].as_ref().map(|occupant| occupant.player.clone()));
         let small_bet = state.settings.hand.stakes.small_bet().units();

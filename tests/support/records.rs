@@ -10,6 +10,7 @@ use razz_dealer::internal::store::{Store, TransferQuery, TransferScope};
 use razz_dealer::pb;
 
 use crate::six_max::{Reply, Request, hand_id, player_id, table_id};
+use crate::wallet_of;
 
 /// A normalised record: the request that caused it, and its effect.
 pub type ComparableRecord = (Origin, RecordEffect);
@@ -64,7 +65,7 @@ async fn read_hand(store: &dyn Store, hand: HandId) -> Vec<ComparableRecord> {
 
 pub async fn read_wallet(store: &dyn Store, player: &PlayerId) -> Vec<ComparableRecord> {
     let records = store
-        .transfers(&TransferQuery::all(TransferScope::wallet(player.clone())), None, u32::MAX)
+        .transfers(&TransferQuery::all(TransferScope::wallet(wallet_of(player))), None, u32::MAX)
         .await
         .expect("the records");
     let normalised = records.iter().map(|stored| {

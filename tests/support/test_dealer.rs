@@ -4,7 +4,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use razz_dealer::internal::audit;
 use razz_dealer::internal::dealer::{
     Dealer, DealerError, Decks, HandResponse, RequestContext, RequestId, TableChanged, TableCursor, TableRequest,
     TableResponse, TableWatch,
@@ -15,7 +14,7 @@ use razz_dealer::internal::engine::{
 };
 use razz_dealer::internal::fairness::{SealingKey, SealingKeys};
 use razz_dealer::internal::lab::players::Bots;
-use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{HandRecord, Seq, TableRecord};
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
@@ -79,7 +78,7 @@ impl TestDb {
     /// Audits the whole database, and asserts that there are no findings.
     pub async fn reconcile(&self) {
         let store = self.store().await;
-        let reconciled = audit::reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
+        let reconciled = crate::audits::reconcile(&*store, None).await;
         assert_eq!(reconciled.findings, []);
         store.close().await;
     }
@@ -255,7 +254,7 @@ impl TestDealer {
         self.dealer.create_table(TABLE, settings, &context()).await.expect("a table");
         for number in 1..=players {
             self.dealer
-                .deposit(player(number).wallet_key(&currency), chips(10_000), &context())
+                .deposit(WalletKey::new(&player(number), &currency), chips(10_000), &context())
                 .await
                 .expect("a deposit");
             let seat = Some(seat(number));

@@ -84,7 +84,7 @@ impl LogSnapshot {
             let (letter, id, number) = match subject {
                 Subject::Hand { table, number, .. } => ("E", hex::encode(table.0), number),
                 Subject::Table { table, seq } => ("T", hex::encode(table.0), seq.0),
-                Subject::Wallet { player, seq } => ("W", player.to_string(), seq.0),
+                Subject::Wallet { key: player, seq } => ("W", player.to_string(), seq.0),
             };
             (letter.to_owned(), id, i64::try_from(number).expect("a number"), hash.0.to_vec())
         };

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from verify_proof import Unreadable
 
+from .file import UTF_16_MARKS
 from .folders import read
 from .log import Key, expect, read_key
 
@@ -16,19 +17,10 @@ COMMENT = re.compile(r"(?<!\S)#[^\r\n]*")
 
 
 def text_of(raw: bytes) -> str:
-    """Decodes UTF-8, UTF-16 or Windows-1252."""
-    if raw[:2] in (b"\xff\xfe", b"\xfe\xff"):
-        return raw.decode("utf-16", "replace")
-
-    if b"\0" in raw:
-        # This is UTF-16 without a byte order mark. In big-endian order, an ASCII character has its zero byte first.
-        is_big_endian = raw[::2].count(0) > raw[1::2].count(0)
-        return raw.decode("utf-16-be" if is_big_endian else "utf-16-le", "replace")
-
-    try:
-        return raw.decode("utf-8-sig")
-    except UnicodeDecodeError:
-        return raw.removeprefix(b"\xef\xbb\xbf").decode("cp1252", "replace")
+    """Decodes a key file, whose comments may be in any encoding."""
+    text = raw.decode("utf-16" if raw.startswith(UTF_16_MARKS) else "utf-8", "replace")
+    expect("\0" not in text, "text in UTF-8, or in UTF-16 with a byte order mark")
+    return text
 
 
 def looks_like_key(text: str) -> bool:
@@ -55,6 +47,7 @@ def keys_in(argument: str) -> list[Key]:
 
 def key_in(word: str) -> Key:
     """Reads a key that may be in quotes. A key's name can have punctuation, so the word is first read as it is."""
+    expect("\ufffd" not in word, "the name of the log in UTF-8, not in an encoding such as Windows-1252")
     try:
         return read_key(word)
     except Unreadable:

@@ -1,22 +1,16 @@
 //! Compares stored balances and results with the replay, and checks that each currency balances separately.
 
-use std::collections::BTreeMap;
-
 use crate::audit::context::{Findings, Inputs, format_list};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::{Currency, PlayerId, Seat, Table};
-use crate::ledger::{PlayerResult, results};
+use crate::ledger::{PlayerResult, WalletKey, results};
 use crate::record::Seq;
 use crate::replay::{PlayedHand, PlayedWallet};
 use crate::store::{AuditedHand, StoreError, StoredTable, StoredWallet};
 
 /// Checks that the chips of each currency add up to its deposits minus withdrawals.
 pub async fn check_chip_totals(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-    let totals = match inputs.reads {
-        Some(reads) => reads.chip_totals_by_currency().await,
-        None => inputs.store.total().await.map(|total| BTreeMap::from([(String::new(), total)])),
-    };
-
+    let totals = inputs.store.parts().log_audit.chip_totals_by_currency().await;
     for (currency, total) in findings.report_if_corrupt(&FindingLocation::default(), totals)?.unwrap_or_default() {
         let chips = total.in_wallets + total.at_tables;
         findings.add_chips(&currency, chips);
@@ -50,7 +44,7 @@ pub fn compare_players_and_chips(
     let newer_gains = |seat| newer_results.iter().filter(move |result| result.seat == seat).map(PlayerResult::gain);
     for seat in Seat::all() {
         let player = state.seats[seat].as_ref().map(|occupant| &occupant.player);
-        let at = FindingLocation { player: player.cloned(), ..at.clone() };
+        let at = FindingLocation { player: player.map(WalletKey::in_default_currency), ..at.clone() };
         let name = |player: Option<&PlayerId>| player.map_or("nobody".to_owned(), ToString::to_string);
         findings.compare_stored_value(
             &at,

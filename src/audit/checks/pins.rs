@@ -2,9 +2,8 @@
 
 use crate::audit::context::{Findings, Inputs};
 use crate::audit::data::{ChangedSegment, Finding, FindingLocation, Pins, SegmentHasher, Segments};
-use crate::engine::PlayerId;
 use crate::history::rfc3339;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::record::Micros;
 
 /// Checks one column of a wallet's transfers or of a table's hands. It does nothing in an audit without a state file.
@@ -17,7 +16,7 @@ pub struct PinnedColumn {
 
 impl PinnedColumn {
     /// Starts the check of `stored_at` after the wallet's record `start`.
-    pub fn transfer_times(inputs: &Inputs<'_>, wallet: &PlayerId, start: u64) -> PinnedColumn {
+    pub fn transfer_times(inputs: &Inputs<'_>, wallet: &WalletKey, start: u64) -> PinnedColumn {
         let hasher = start_hasher(inputs, |pins| pins.transfer_times.get(wallet), start);
         PinnedColumn { hasher, at: FindingLocation::wallet(wallet.clone()), label: "`stored_at` of records" }
     }

@@ -30,7 +30,8 @@ pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Resul
         findings.add(Finding::Record { at: at.clone(), what });
     }
 
-    if let Some(schema) = inputs.store.parts().schema.filter(|_| inputs.reads_all_hands()) {
+    if inputs.reads_all_hands() {
+        let schema = inputs.store.parts().schema;
         for damage in findings.report_if_corrupt(&at, schema.check_integrity().await)?.unwrap_or_default() {
             let what = format!("the file fails SQLite's integrity check: {damage:?}");
             findings.add(Finding::Record { at: at.clone(), what });
@@ -48,7 +49,7 @@ pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Resul
 
 /// Like [`check_schema`], but reads only the catalogue.
 pub async fn compare_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
-    let Some(schema) = inputs.store.parts().schema else { return Ok(false) };
+    let schema = inputs.store.parts().schema;
     let at = FindingLocation::default();
 
     let comparison = warn_if_unusable(findings, "the schema was not checked", schema.compare_schema().await)?;

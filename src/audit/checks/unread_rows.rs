@@ -6,7 +6,7 @@ use crate::store::StoreError;
 
 /// Reports the rows whose keys lie outside the range that the audit's pages cover.
 pub async fn report_keys_out_of_range(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-    let Some(reads) = inputs.store.parts().row_audit else { return Ok(()) };
+    let reads = inputs.store.parts().row_audit;
 
     for (rows, count) in reads.count_keys_out_of_range().await?.into_iter().filter(|(_, count)| *count > 0) {
         let what = format!("there are {rows}, which no dealer writes: {count}");
@@ -17,7 +17,7 @@ pub async fn report_keys_out_of_range(inputs: &Inputs<'_>, findings: &mut Findin
 
 /// Reports each tournament clock that cannot be decoded. No record says what a valid clock should show.
 pub async fn check_tournament_clocks(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-    let Some(reads) = inputs.store.parts().row_audit else { return Ok(()) };
+    let reads = inputs.store.parts().row_audit;
     let at = FindingLocation::default();
 
     let mut after = None;

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use crate::audit::data::AuditWarning;
 use crate::audit::data::{Coverage, Finding, FindingLocation, LogFinding, Report, WarningKind, Witness};
 use crate::record::{ChainedRecord, Stream, Tip};
 use crate::replay::InvalidRecord;
@@ -69,18 +70,18 @@ impl Findings {
     /// Adds a warning about an anomaly that may be fraud but may also be harmless.
     pub fn warn(&mut self, kind: WarningKind, at: &impl Display, what: &str) {
         self.report.count_warnings(kind, 1);
-        self.report.add_warnings([(kind, format!("{at}: {what}"))]);
+        self.report.add_warnings([AuditWarning { kind, text: format!("{at}: {what}") }]);
     }
 
     /// Adds a warning that is always listed.
     pub fn warn_without_limit(&mut self, kind: WarningKind, warning: String) {
         self.report.count_warnings(kind, 1);
-        self.report.uncapped_warnings.push((kind, warning));
+        self.report.uncapped_warnings.push(AuditWarning { kind, text: warning });
     }
 
     pub fn warn_of_late_record(&mut self, kind: WarningKind, warning: String) {
         self.report.count_warnings(kind, 1);
-        self.report.add_late_record_warnings([(kind, warning)]);
+        self.report.add_late_record_warnings([AuditWarning { kind, text: warning }]);
     }
 
     /// Reports that the log contradicts a tree head. Such a finding is always listed.
@@ -96,20 +97,20 @@ impl Findings {
         }
     }
 
-    /// Turns a `Corrupt` error into a finding and returns `None`. Returns any other error, which ends the audit.
+    /// Turns damage into a finding and returns `None`. Returns any other error, which ends the audit.
     pub fn report_if_corrupt<T>(
         &mut self,
         at: &FindingLocation,
         result: Result<T, StoreError>,
     ) -> Result<Option<T>, StoreError> {
-        match result {
-            Ok(result) => Ok(Some(result)),
-            Err(StoreError::Corrupt(what)) => {
-                self.add(Finding::Record { at: at.clone(), what });
-                Ok(None)
-            }
-            Err(error) => Err(error),
-        }
+        let what = match result {
+            Ok(result) => return Ok(Some(result)),
+            Err(StoreError::Corrupt(what)) => what,
+            Err(StoreError::MissingMonth(month)) => StoreError::describe_missing_month(&month),
+            Err(error) => return Err(error),
+        };
+        self.add(Finding::Record { at: at.clone(), what });
+        Ok(None)
     }
 
     /// Reports a record that failed to replay. If its hash chain is intact, the record was already invalid when it was

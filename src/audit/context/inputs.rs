@@ -52,9 +52,7 @@ pub enum Extent {
 pub struct Inputs<'a> {
     pub store: &'a dyn Store,
     pub scope: &'a Scope,
-    /// The store's audit queries for leaves, decks, totals and columns. `None` if this kind of store has no log.
-    pub reads: Option<&'a dyn LogAudit>,
-    /// The signed log. `None` if the store has no log, or its head cannot be read.
+    /// The signed log. `None` if its head cannot be read.
     pub log: Option<LogSnapshot<'a>>,
     /// What the earlier audit saved. `None` if this audit saves no resume points.
     pub earlier: Option<&'a Baselines>,
@@ -63,7 +61,7 @@ pub struct Inputs<'a> {
 
 impl<'a> Inputs<'a> {
     pub fn new(store: &'a dyn Store, scope: &'a Scope) -> Inputs<'a> {
-        Inputs { store, scope, reads: store.parts().log_audit, log: None, earlier: None, extent: Extent::Full }
+        Inputs { store, scope, log: None, earlier: None, extent: Extent::Full }
     }
 
     /// Returns the resume points from which this audit starts, or `None` if it checks everything.
@@ -94,8 +92,7 @@ impl<'a> Inputs<'a> {
 
     /// On a standby, returns the time of its last replayed commit.
     pub async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
-        let Some(reports) = self.store.parts().reports else { return Ok(None) };
-        reports.last_replayed_commit().await
+        self.store.parts().reports.last_replayed_commit().await
     }
 
     pub fn is_in_future(&self, time: Micros) -> bool {

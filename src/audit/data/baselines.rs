@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::chain_link::{ChainLink, as_hex};
+use super::chain_link::ChainLink;
 use super::closed_books::ClosedBooks;
 use super::opened_decks::OpenedDecks;
 use super::pins::Pins;
-use crate::engine::{PlayerId, Seat};
+use crate::engine::Seat;
 use crate::evidence::Frontier;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 
 /// The version of the audit's checks. Increment it whenever a check of the records is added or the format of a
 /// baseline changes. An older program then needs a full audit before it can continue.
@@ -31,7 +31,7 @@ pub struct Baselines {
     /// The frontier of the log's Merkle tree at the resume point.
     pub(crate) log: Frontier,
     pub(crate) tables: BTreeMap<TableId, TableBaseline>,
-    pub(crate) wallets: BTreeMap<PlayerId, WalletBaseline>,
+    pub(crate) wallets: BTreeMap<WalletKey, WalletBaseline>,
     /// The versions of each staff record that audits have seen, oldest first. An unchanged record has exactly one
     /// version.
     pub(crate) staff: BTreeMap<u64, Vec<StaffRecordVersion>>,
@@ -49,7 +49,7 @@ pub struct Baselines {
 pub(crate) struct StaffRecordVersion {
     /// A description of the record, which is shown to the auditor if the record is deleted.
     pub summary: String,
-    #[serde(with = "as_hex")]
+    #[serde(with = "hex")]
     pub hash: [u8; 32],
 }
 
@@ -58,7 +58,7 @@ pub(crate) struct TableBaseline {
     pub record: ChainLink,
     /// The number of the last hand, and the hash of its last record.
     pub hand: ChainLink,
-    #[serde(with = "as_hex")]
+    #[serde(with = "hex")]
     pub hand_id: [u8; 16],
     pub stacks: [i64; Seat::COUNT],
     pub rake: i64,

@@ -8,7 +8,7 @@ use crate::record::{Hash, Seq, Tip};
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ChainLink {
     pub number: u64,
-    #[serde(with = "as_hex")]
+    #[serde(with = "hex")]
     pub hash: [u8; 32],
 }
 
@@ -19,20 +19,5 @@ impl ChainLink {
 
     pub const fn tip(self) -> Tip {
         Tip { seq: Seq(self.number), hash: Hash(self.hash) }
-    }
-}
-
-pub(super) mod as_hex {
-    use serde::de::Error;
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    pub fn serialize<S: Serializer>(bytes: &[u8], to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(&hex::encode(bytes))
-    }
-
-    pub fn deserialize<'de, D: Deserializer<'de>, const N: usize>(from: D) -> Result<[u8; N], D::Error> {
-        let mut bytes = [0; N];
-        hex::decode_to_slice(String::deserialize(from)?, &mut bytes).map_err(D::Error::custom)?;
-        Ok(bytes)
     }
 }

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::Seq;
 use crate::store::{Orphan, Total};
 
@@ -15,7 +14,7 @@ pub struct FindingLocation {
     /// The ID of the affected hand, and its number at the table.
     pub hand: Option<(HandId, u64)>,
     /// The player in the affected seat, or the key of the affected wallet.
-    pub player: Option<PlayerId>,
+    pub player: Option<WalletKey>,
     /// The sequence number of the affected record. The record belongs to the hand if `hand` is set, otherwise to the
     /// table, and otherwise to the wallet.
     pub seq: Option<Seq>,
@@ -33,7 +32,7 @@ impl FindingLocation {
     }
 
     /// Returns the location of a wallet.
-    pub fn wallet(player: PlayerId) -> FindingLocation {
+    pub fn wallet(player: WalletKey) -> FindingLocation {
         FindingLocation { player: Some(player), ..FindingLocation::default() }
     }
 
@@ -166,7 +165,7 @@ impl Finding {
     }
 
     /// Returns the player in the affected seat, or the key of the affected wallet, if any.
-    pub fn player(&self) -> Option<&PlayerId> {
+    pub fn player(&self) -> Option<&WalletKey> {
         self.place()?.player.as_ref()
     }
 

@@ -19,4 +19,4 @@ pub(crate) use opened_decks::{DeckBatch, OpenedDecks};
 pub use pins::{ChangedSegment, SegmentHasher};
 pub(crate) use pins::{Pins, Segments};
 pub use results::{AuditResult, Coverage, LogFinding, Progress, Report, Witness};
-pub use warning::WarningKind;
+pub use warning::{AuditWarning, WarningKind};

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 
 use super::chain_link::ChainLink;
-use crate::engine::PlayerId;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::sha256::sha256;
 
 /// The unsigned values that audits have seen. They are kept apart from the baselines, so that they survive an audit in
@@ -14,7 +13,7 @@ use crate::sha256::sha256;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Pins {
     /// The `stored_at` of each wallet's transfers, which decides their period in the books.
-    pub transfer_times: BTreeMap<PlayerId, Segments>,
+    pub transfer_times: BTreeMap<WalletKey, Segments>,
     /// The `ended` of each table's hands, which decides their order in exports.
     pub end_numbers: BTreeMap<TableId, Segments>,
     /// The `created_at` of each table, in microseconds.

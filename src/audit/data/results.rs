@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::finding::{Finding, FindingLocation};
-use super::warning::{Warning, WarningKind};
+use super::warning::{AuditWarning, WarningKind};
 
 /// Counts of what an audit has checked so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -67,17 +67,15 @@ pub struct Report {
     pub log: Vec<LogFinding>,
     /// Anomalies that may be fraud but may also be harmless. The list is capped, but warnings about late transfers,
     /// suspensions and stops are always included.
-    pub warnings: Vec<String>,
-    /// The kind of each entry of `warnings`, in the same order.
-    pub(crate) warning_kinds: Vec<WarningKind>,
+    pub warnings: Vec<AuditWarning>,
     /// The number of warnings of each kind that occurred, including those that the report does not list.
     pub(crate) warning_counts: BTreeMap<WarningKind, u64>,
     /// Warnings about records that were stored late. They are added to `warnings` last, so that a single stall cannot
     /// crowd out other warnings.
-    pub(in crate::audit) late_records: Vec<Warning>,
+    pub(in crate::audit) late_records: Vec<AuditWarning>,
     /// The warnings that are always listed: about records inside a suspension or a stop, and about late transfers,
     /// because the time at which a transfer was stored determines its day in the books.
-    pub(in crate::audit) uncapped_warnings: Vec<Warning>,
+    pub(in crate::audit) uncapped_warnings: Vec<AuditWarning>,
     /// Whether any deck was decrypted and found intact. `coverage` also counts damaged decks as opened.
     pub(crate) has_intact_deck: bool,
     /// Statistics on how much the audit could verify.
@@ -139,18 +137,11 @@ impl Report {
         *self.warning_counts.entry(kind).or_default() += count;
     }
 
-    pub(in crate::audit) fn add_warnings(&mut self, more: impl IntoIterator<Item = Warning>) {
-        self.list_warnings(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
+    pub(in crate::audit) fn add_warnings(&mut self, more: impl IntoIterator<Item = AuditWarning>) {
+        self.warnings.extend(more.into_iter().take(MAX_WARNINGS - self.warnings.len()));
     }
 
-    fn list_warnings(&mut self, more: impl IntoIterator<Item = Warning>) {
-        for (kind, text) in more {
-            self.warning_kinds.push(kind);
-            self.warnings.push(text);
-        }
-    }
-
-    pub(in crate::audit) fn add_late_record_warnings(&mut self, more: impl IntoIterator<Item = Warning>) {
+    pub(in crate::audit) fn add_late_record_warnings(&mut self, more: impl IntoIterator<Item = AuditWarning>) {
         self.late_records.extend(more.into_iter().take(MAX_WARNINGS - self.late_records.len()));
     }
 
@@ -158,8 +149,7 @@ impl Report {
     pub(in crate::audit) fn flush_late_record_warnings(&mut self) {
         let late_records = std::mem::take(&mut self.late_records);
         self.add_warnings(late_records);
-        let uncapped = std::mem::take(&mut self.uncapped_warnings);
-        self.list_warnings(uncapped);
+        self.warnings.append(&mut self.uncapped_warnings);
     }
 
     /// Adds `chips` to the total of a currency.
@@ -177,7 +167,6 @@ impl Report {
             currencies,
             log,
             warnings,
-            warning_kinds,
             warning_counts,
             late_records,
             uncapped_warnings,
@@ -195,7 +184,7 @@ impl Report {
         for (kind, count) in warning_counts {
             self.count_warnings(kind, count);
         }
-        self.add_warnings(warning_kinds.into_iter().zip(warnings));
+        self.add_warnings(warnings);
         self.add_late_record_warnings(late_records);
         self.uncapped_warnings.extend(uncapped_warnings);
         self.has_intact_deck |= has_intact_deck;

@@ -37,5 +37,12 @@ pub enum WarningKind {
     CheckpointKeyUnknown,
 }
 
-/// A warning's kind and its text.
-pub(in crate::audit) type Warning = (WarningKind, String);
+/// An anomaly that may be fraud but may also be harmless, or a check that was not made.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct AuditWarning {
+    /// The kind of the warning. Unlike the text, it is stable. It converts into the API's [`crate::pb::WarningCode`].
+    pub kind: WarningKind,
+    /// A description for people.
+    pub text: String,
+}

@@ -15,8 +15,7 @@ use crate::audit::checks::staff::stops::Stop;
 use crate::audit::checks::times::TimeCheck;
 use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{FindingLocation, Pins, Progress, TableBaseline, WalletBaseline};
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 
 /// The data that `run` prepares once for all replays.
 pub struct Shared<'a> {
@@ -47,7 +46,7 @@ pub struct Notes {
     pub first_hand: Option<HandId>,
     /// The resume points for the next audit. Empty if this audit saves none.
     pub tables: BTreeMap<TableId, TableBaseline>,
-    pub wallets: BTreeMap<PlayerId, WalletBaseline>,
+    pub wallets: BTreeMap<WalletKey, WalletBaseline>,
 }
 
 impl Notes {

@@ -9,9 +9,9 @@ use crate::audit::checks::pins::PinnedColumn;
 use crate::audit::checks::transfers::compare_with_table;
 use crate::audit::context::{Inputs, PAGE, Rows};
 use crate::audit::data::{Finding, FindingLocation, WalletBaseline};
-use crate::engine::{Chips, PlayerId};
+use crate::engine::Chips;
 use crate::evidence::{Leaf, Subject};
-use crate::ledger::Transfer;
+use crate::ledger::{Transfer, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq, Stream};
 use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransferScope};
@@ -20,16 +20,16 @@ use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, Tran
 /// replayed, but the result is not compared. `tables` tells which tables the audit has replayed.
 pub async fn check_wallet(
     job: &mut ReplayJob<'_>,
-    player: PlayerId,
+    wallet_key: WalletKey,
     row: Option<&StoredWallet>,
     tables: &ComparedLeaves,
 ) -> Result<(), StoreError> {
-    let at = FindingLocation::wallet(player.clone());
+    let at = FindingLocation::wallet(wallet_key.clone());
     let mut baseline =
-        job.inputs.starting_baselines().and_then(|start| start.wallets.get(&player).copied()).unwrap_or_default();
+        job.inputs.starting_baselines().and_then(|start| start.wallets.get(&wallet_key).copied()).unwrap_or_default();
     let tip = baseline.logged.link.tip();
     let balance = Chips::new(baseline.balance).unwrap_or_default();
-    let wallet = PlayedWallet { player: player.clone(), balance, tip };
+    let wallet = PlayedWallet { key: wallet_key.clone(), balance, tip };
 
     match row {
         Some(row) if row.tip == tip && tip.seq > Seq(0) => compare_wallet(job.findings, &at, row, &wallet),
@@ -38,7 +38,7 @@ pub async fn check_wallet(
 
     job.unreported.wallets += 1;
     if job.inputs.earlier.is_some() {
-        job.notes.wallets.insert(player, baseline);
+        job.notes.wallets.insert(wallet_key, baseline);
     }
     Ok(())
 }
@@ -53,17 +53,17 @@ async fn replay_wallet(
     tables: &ComparedLeaves,
 ) -> Result<(), StoreError> {
     let store = job.inputs.store;
-    let player = wallet.player.clone();
+    let key = wallet.key.clone();
     let baseline_seq = wallet.tip.seq.0;
-    let query = TransferQuery::all(TransferScope::wallet(player.clone()));
+    let query = TransferQuery::all(TransferScope::wallet(key.clone()));
     let seq_of = |stored: &StoredTransfer| stored.stored.record.seq.0;
     let mut transfers =
         Rows::new(baseline_seq, PAGE, seq_of, |after, limit| store.transfers(&query, Some(Seq(after)), limit));
     let last_seq = row.map_or(u64::MAX, |row| row.tip.seq.0);
     // One timeline for the signed times, and one for `stored_at`.
     let mut timelines = [LatestTimestamp(baseline.time.map(Micros)); 2];
-    let mut leaves = LeafSequence::new(job.inputs, LeafSeries::Wallet(player.clone()), baseline_seq);
-    let mut stored_times = PinnedColumn::transfer_times(job.inputs, &player, baseline_seq);
+    let mut leaves = LeafSequence::new(job.inputs, LeafSeries::Wallet(key.clone()), baseline_seq);
+    let mut stored_times = PinnedColumn::transfer_times(job.inputs, &key, baseline_seq);
 
     while let Some(next) = transfers.next_row(job.findings, &at, |next| seq_of(next) <= last_seq).await? {
         let signed = replay_transfer(job, &at, &mut wallet, &mut timelines, &next);
@@ -75,7 +75,7 @@ async fn replay_wallet(
             .compare_with_leaf(
                 job.inputs,
                 job.findings,
-                &Leaf { subject: Subject::Wallet { player: player.clone(), seq }, hash },
+                &Leaf { subject: Subject::Wallet { key: key.clone(), seq }, hash },
             )
             .await?;
 
@@ -96,7 +96,7 @@ async fn replay_wallet(
         }
     }
     leaves.finish(job.inputs, job.findings, &mut job.notes.leaves, None).await?;
-    job.notes.pins.transfer_times.extend(stored_times.finish().map(|segments| (player.clone(), segments)));
+    job.notes.pins.transfer_times.extend(stored_times.finish().map(|segments| (key.clone(), segments)));
 
     let Some(row) = row else { return Ok(()) };
     compare_wallet(job.findings, &at, row, &wallet);
@@ -104,7 +104,7 @@ async fn replay_wallet(
     // Records that the wallet's row does not cover are valid only if they were stored after the row was read.
     let highest = transfers.highest_number(job.findings, &at).await?;
     if highest > last_seq {
-        check_current_wallet_row_covers(job, at, &player, highest).await?;
+        check_current_wallet_row_covers(job, at, &key, highest).await?;
     }
     Ok(())
 }
@@ -113,10 +113,10 @@ async fn replay_wallet(
 async fn check_current_wallet_row_covers(
     job: &mut ReplayJob<'_>,
     at: FindingLocation,
-    player: &PlayerId,
+    wallet: &WalletKey,
     highest: u64,
 ) -> Result<(), StoreError> {
-    let reread = job.inputs.store.wallet(player).await;
+    let reread = job.inputs.store.wallet(wallet).await;
     if let Some((_, new_row)) =
         job.findings.report_if_corrupt(&at, reread)?.filter(|(_, new_row)| new_row.tip.seq.0 < highest)
     {
@@ -172,7 +172,7 @@ fn replay_transfer(
             Some(record.transfer)
         }
         Err(wrong) => {
-            job.findings.report_invalid_record(at, &Stream::Wallet(wallet.player.clone()), wallet.tip, sealed, wrong);
+            job.findings.report_invalid_record(at, &Stream::Wallet(wallet.key.clone()), wallet.tip, sealed, wrong);
             // Continue the replay with the copy of the transfer in the row's columns, because the chips were moved
             // according to that copy.
             let balance = Chips::new(wallet.balance.units().saturating_add(next.transfer.gain()));

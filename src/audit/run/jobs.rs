@@ -18,8 +18,7 @@ use crate::audit::data::{FindingLocation, Progress};
 use crate::audit::replay::job::{Notes, ReplayJob, Shared};
 use crate::audit::replay::table::check_table;
 use crate::audit::replay::wallet::check_wallet;
-use crate::engine::PlayerId;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet};
 
 /// A part of an audit that can run beside other jobs.
@@ -137,7 +136,7 @@ impl Runner<'_> {
                 result.map(drop)
             }
             Job::Wallet(Row { key, row }) => {
-                let player = PlayerId::from_wallet_key(&key);
+                let player = WalletKey::parse(&key);
                 let at = player.clone().map_or_else(FindingLocation::default, FindingLocation::wallet);
                 let row = findings.report_if_corrupt(&at, row)?;
                 let Some(player) = player else { return Ok(()) };

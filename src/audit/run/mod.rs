@@ -60,10 +60,8 @@ pub async fn run_audit(
         Ok(read) => read,
         Err(error) => return (results.findings.finish(), Err(error)),
     };
-    let log = match (inputs.store.log(), inputs.reads, &log_state) {
-        (Some(store), Some(reads), Some(state)) => Some(LogSnapshot { store, reads, state }),
-        _ => None,
-    };
+    let parts = inputs.store.parts();
+    let log = log_state.as_ref().map(|state| LogSnapshot { store: parts.log, reads: parts.log_audit, state });
 
     let shared = Shared { staff: staff.as_ref(), stops: &stops, reports: &reports, books, add_progress: &add_progress };
     let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared };
@@ -86,7 +84,7 @@ async fn read_log_and_staff(
     findings: &mut Findings,
 ) -> Result<(Option<StoredLog>, Option<StaffHistory>, Vec<Stop>), StoreError> {
     let log = read_log_state(inputs, findings).await?;
-    if let (Some(log), Some(_)) = (&log, inputs.reads) {
+    if let Some(log) = &log {
         findings.coverage().leaves = log.leaves;
     }
 

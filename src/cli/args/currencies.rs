@@ -4,9 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::cli::output::warn;
-use crate::dealer::Dealer;
 use crate::pb;
-use crate::store::WalletFilter;
 
 /// How many wallets are read. This is the largest page that the service allows.
 const SAMPLE_SIZE: u16 = 1000;
@@ -24,11 +22,6 @@ impl CurrenciesInUse {
 
     pub fn from_response(response: pb::ListWalletsResponse) -> CurrenciesInUse {
         CurrenciesInUse(response.wallets.into_iter().map(|wallet| wallet.currency).collect())
-    }
-
-    pub async fn read_from_database(dealer: &Dealer) -> CurrenciesInUse {
-        let (wallets, _) = dealer.wallets(&WalletFilter::All, None, SAMPLE_SIZE.into()).await.unwrap_or_default();
-        CurrenciesInUse(wallets.iter().map(|wallet| wallet.player.currency().to_string()).collect())
     }
 
     pub fn has_default(&self) -> bool {

@@ -90,7 +90,7 @@ pub(super) fn check_no_foreign_wal(path: &Path) -> io::Result<()> {
 /// Fails if a unique key is missing. Without one, a retried payment is booked twice, or two dealers both commit the
 /// same turn.
 pub(in crate::cli) async fn require_unique_keys(store: &dyn Store) -> anyhow::Result<()> {
-    let Some(schema) = store.parts().schema else { return Ok(()) };
+    let schema = store.parts().schema;
     let missing = schema.missing_keys().await.context("cannot check the unique keys")?;
     Ok(require_complete_schema(&[], &missing)?)
 }

@@ -53,9 +53,7 @@ pub(in crate::cli) fn check_database_not_lost(url: &DatabaseUrl, has_configured_
 /// Whether the database has neither records nor a log. Someone with access to the database could have erased the log
 /// but kept the records.
 pub(in crate::cli) async fn is_unused(store: &dyn Store) -> Result<bool, StoreError> {
-    if let Some(log) = store.log()
-        && !log.read_log_state().await?.is_empty()
-    {
+    if !store.parts().log.read_log_state().await?.is_empty() {
         return Ok(false);
     }
     Ok(store.tables(None, 1).await?.is_empty() && store.wallets(None, 1).await?.is_empty())

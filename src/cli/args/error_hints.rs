@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
-use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose};
+use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose, is_connection_loss};
 use crate::input;
 use crate::text::escape_line;
 use crate::trust::SIGNATURE_ADVICE;
@@ -53,9 +53,10 @@ pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
     let target = TARGET.try_with(|target| target.borrow().clone()).ok().flatten();
     let Some((target, failed)) = target.zip(error.chain().find_map(as_failed_call)) else { return error };
 
+    let cause = failed.facts.get("cause").map(String::as_str);
     let message = match failed.reason.as_str() {
-        "NOT_AUTHENTICATED" => target.format_message(&target.credentials_hint(&failed.message)),
-        "NOT_ALLOWED" if failed.message.contains("role") => {
+        "NOT_AUTHENTICATED" => target.format_message(&target.credentials_hint(cause, &failed.message)),
+        "NOT_ALLOWED" if cause == Some("ROLE_MISSING") => {
             format!(
                 "{}: give --token-file a token with a suitable role, {TOKEN_SOURCE_HINT}",
                 format_error_chain(&error)
@@ -64,7 +65,7 @@ pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
         // gRPC maps the HTTP statuses 404 and 403 to `Unimplemented` and `PermissionDenied`.
         "NO_ANSWER" | "Unimplemented" | "PermissionDenied" => match diagnose(&target.address, &target.tls).await {
             // Keep the original error: the command may have been executed, so do not imply that it never connected.
-            Some((Diagnosis::NotListening, _)) if failed.message.ends_with("was lost") => return error,
+            Some((Diagnosis::NotListening, _)) if error.chain().any(is_connection_loss) => return error,
             Some((diagnosis, _)) => target.format_message(&target.connection_hint(&diagnosis)),
             None => return error,
         },
@@ -112,15 +113,15 @@ impl Target {
         format!("the service at {} {}", self.address, escape_line(text))
     }
 
-    fn credentials_hint(&self, why: &str) -> String {
-        if why.contains("but no tokens") {
+    fn credentials_hint(&self, cause: Option<&str>, why: &str) -> String {
+        if cause == Some("TOKENS_NOT_ACCEPTED") {
             "accepts only client certificates: remove --token-file and RAZZ_TOKEN_FILE".to_owned()
-        } else if why.starts_with("send a token") && !self.address.has_token() {
-            format!("needs a token: add --token-file FILE, with a token {TOKEN_SOURCE_HINT}")
-        } else if self.address.has_token() || !why.contains("certificate") {
+        } else if self.address.has_token() {
             format!("needs a valid token in --token-file: {why}. Get one for this service {TOKEN_SOURCE_HINT}")
-        } else {
+        } else if self.tls.identity.is_some() {
             format!("needs a different --certificate, or a token in --token-file: {why}")
+        } else {
+            format!("needs a token: add --token-file FILE, with a token {TOKEN_SOURCE_HINT}")
         }
     }
 

@@ -9,6 +9,7 @@ use zeroize::Zeroizing;
 
 use crate::cli::exit::{UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
+use crate::encoding;
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
 use crate::os;
 use crate::text::escape_for_terminal;
@@ -232,13 +233,7 @@ impl InputFiles {
         self.0.iter().filter(|(_, path)| path.is_file()).filter_map(|(reader, path)| {
             let mut head = Zeroizing::new(Vec::with_capacity(HEAD_BYTES.into()));
             File::open(path).ok()?.take(HEAD_BYTES.into()).read_to_end(&mut head).ok()?;
-            if head.starts_with(SQLITE_MAGIC.as_bytes()) {
-                // Keep only SQLite's magic string, because the zero bytes in the rest of the header would look like
-                // UTF-16.
-                head.truncate(SQLITE_MAGIC.len());
-            }
-
-            let text = saved::decode_leniently(&head);
+            let text = encoding::decode(&head).text;
             if *reader == "--token-file" && text.trim().is_empty() {
                 return Some(format!("`{reader}`: {} is empty", escape_for_terminal(&path.to_string_lossy())));
             }

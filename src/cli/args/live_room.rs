@@ -7,6 +7,7 @@ use anyhow::Context;
 use crate::cli::args::database::postgres_settings;
 use crate::cli::output::warn;
 use crate::client::{Address, Client, FailedCall};
+use crate::client::{Call, Pager};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::bots::is_bot;
 use crate::lab::load::is_load_player;
@@ -85,7 +86,7 @@ async fn inspect_database(
 pub(in crate::cli) async fn check_services(addresses: &[Address]) -> anyhow::Result<()> {
     let mut failure = None;
     for address in addresses {
-        match check_service(Client::lazy(address.clone()), address).await {
+        match Box::pin(check_service(Client::lazy(address.clone()), address)).await {
             Err(error) if error.is::<LiveRoom>() => return Err(error),
             // Every role may list wallets, so this caller cannot write either. The load report counts its rejections.
             Err(error) if is_access_denied(&error) => {}
@@ -145,38 +146,31 @@ async fn search_and_close(store: &dyn Store) -> Inspection {
 
 /// Describes the first sign of a real room.
 async fn search_store(store: &dyn Store) -> Result<Option<String>, StoreError> {
-    let Some(lists) = store.parts().wallet_lists else { return Ok(None) };
+    let lists = store.parts().wallet_lists;
     let mut after = None;
     loop {
         let mut page = lists.list_wallets(&WalletFilter::All, after.as_ref(), PAGE_SIZE.into()).await?;
-        if let Some(wallet) = page.iter().find(|wallet| !is_test_wallet(wallet.player.owner().as_str())) {
-            return Ok(Some(describe_wallet(wallet.player.as_str())));
+        if let Some(wallet) = page.iter().find(|wallet| !is_test_wallet(wallet.key.owner().as_str())) {
+            return Ok(Some(describe_wallet(wallet.key.as_str())));
         }
 
         let Some(last) = page.pop() else { break };
-        after = Some(last.player);
+        after = Some(last.key);
     }
 
     // A room that has not opened yet has no wallets. But it has a signed log, which `load` never starts.
-    match store.log() {
-        Some(log) if after.is_none() && log.read_log_state().await?.checkpoint.is_some() => {
-            Ok(Some("a signed log".to_owned()))
-        }
-        _ => Ok(None),
-    }
+    let is_signed = after.is_none() && store.parts().log.read_log_state().await?.checkpoint.is_some();
+    Ok(is_signed.then(|| "a signed log".to_owned()))
 }
 
 /// Returns the first wallet that neither `bots` nor `load` created.
-async fn search_service(mut client: Client) -> Result<Option<String>, FailedCall> {
-    let mut request =
-        pb::ListWalletsRequest { all_currencies: true, page_size: PAGE_SIZE.into(), ..Default::default() };
-    loop {
-        let page = within_timeout(client.wallets.list_wallets(request.clone())).await?.into_inner();
-        let found = page.wallets.into_iter().map(|wallet| wallet.player_id).find(|player| !is_test_wallet(player));
-        if found.is_some() || page.next_page_token.is_empty() {
-            return Ok(found);
+async fn search_service(client: Client) -> Result<Option<String>, FailedCall> {
+    let mut pages =
+        Pager::new(pb::ListWalletsRequest { all_currencies: true, page_size: PAGE_SIZE.into(), ..Default::default() });
+    while let Some(page) = pages.next(|request| within_timeout(request.send(client.clone()))).await? {
+        if let Some(wallet) = page.wallets.into_iter().find(|wallet| !is_test_wallet(&wallet.player_id)) {
+            return Ok(Some(wallet.player_id));
         }
-
-        request.page_token = page.next_page_token;
     }
+    Ok(None)
 }

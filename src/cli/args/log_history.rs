@@ -16,14 +16,9 @@ pub(in crate::cli) struct LogHistory {
 
 impl LogHistory {
     pub async fn read(store: &dyn Store) -> Result<LogHistory, StoreError> {
-        let mut history = LogHistory::default();
-        if let Some(log) = store.log() {
-            history.checkpoint = log.read_log_state().await?.checkpoint;
-        }
-        if let Some(stamps) = store.parts().stamps {
-            history.releases = stamps.read_stamps().await?.releases;
-        }
-        Ok(history)
+        let parts = store.parts();
+        let checkpoint = parts.log.read_log_state().await?.checkpoint;
+        Ok(LogHistory { checkpoint, releases: parts.stamps.read_stamps().await?.releases })
     }
 
     /// Returns the stored checkpoint, unless it is missing or damaged.

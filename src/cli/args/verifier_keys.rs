@@ -34,22 +34,27 @@ pub(in crate::cli) fn load<'a>(
 }
 
 fn parse_keys_or_file(value: &str) -> Result<Vec<Verifier>, String> {
-    match saved::find_verifier_keys(&saved::decode_leniently(value.as_bytes())) {
+    let text = saved::read_text(value.as_bytes()).map_err(|why| why.to_string())?;
+    match saved::find_verifier_keys(&text) {
         Ok(keys) => Ok(keys),
         Err(why) if !Path::new(value).exists() => Err(format!("{why}. No file has that name either")),
         Err(_) => {
-            let file = input::read_raw_file(value).map_err(|error| format!("file {value}: {error}"))?;
-            saved::find_verifier_keys(&saved::decode_leniently(&file)).map_err(|why| format!("file {value}: {why}"))
+            let text = read_saved_text(Path::new(value)).map_err(|error| format!("file {value}: {error}"))?;
+            saved::find_verifier_keys(&text).map_err(|why| format!("file {value}: {why}"))
         }
     }
 }
 
 /// Reads a verifier key file as text. Returns an empty string if the file does not exist.
 pub(in crate::cli) fn read_text_or_empty(path: &Path) -> io::Result<String> {
-    match input::read_raw_file(path) {
+    match read_saved_text(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
-        read => Ok(saved::decode_leniently(&read?).to_string()),
+        read => read,
     }
+}
+
+fn read_saved_text(path: &Path) -> io::Result<String> {
+    Ok(saved::read_text(&input::read_raw_file(path)?)?.to_string())
 }
 
 /// Formats `keys` as the contents of a key file, one per line.

@@ -80,7 +80,8 @@ fn create_card_key(path: &Path) -> anyhow::Result<u8> {
 /// Reads a player's secret key from a file.
 pub(super) fn read_secret(path: &Path) -> anyhow::Result<CardSecret> {
     let context = || format!("key file {}", path.display());
-    let text = saved::decode_leniently(&Zeroizing::new(input::read_raw_file(path).with_context(context)?));
+    let text =
+        saved::read_text(&Zeroizing::new(input::read_raw_file(path).with_context(context)?)).with_context(context)?;
     let bytes = decode_lowercase_hex(text.trim()).filter(|bytes| bytes.len() == 32);
     let bytes = Zeroizing::new(
         bytes.with_context(|| format!("{}: the key must be 64 lower-case hexadecimal digits", context()))?,

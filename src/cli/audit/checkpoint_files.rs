@@ -81,8 +81,8 @@ pub(super) fn list_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
 
 /// Reads a file, and returns a result for each checkpoint in it. The list is never empty. Signatures are not verified.
 pub(super) fn read_checkpoints(path: &Path) -> Vec<anyhow::Result<SavedCheckpoint>> {
-    match input::read_file_with_limit(path, MAX_FILE_KIB) {
-        Ok(bytes) => saved::find_checkpoints(&saved::decode_leniently(&bytes))
+    match input::read_file_with_limit(path, MAX_FILE_KIB).and_then(|bytes| Ok(saved::read_text(&bytes)?)) {
+        Ok(text) => saved::find_checkpoints(&text)
             .into_iter()
             .map(|found| {
                 let RecoveredCheckpoint { checkpoint, note } = found?;

@@ -37,7 +37,7 @@ impl OpeningArgs {
     /// contains the idempotency key, so the opening is recorded only once.
     pub(super) async fn build_open_deck_options(
         &self,
-        source: &mut HandSource,
+        source: &HandSource,
     ) -> anyhow::Result<Option<pb::OpenDeckOptions>> {
         if !self.open {
             return Ok(None);
@@ -55,11 +55,11 @@ impl OpeningArgs {
 
 /// Calls `OpenDeck`.
 pub(super) async fn open_deck(
-    source: &mut HandSource,
+    source: &HandSource,
     hand: Uuid,
     options: pb::OpenDeckOptions,
 ) -> anyhow::Result<pb::OpenDeckResponse> {
     let pb::OpenDeckOptions { opened_by, reason, request_id, quiet } = options;
     let hand_id = hand.to_string();
-    source.open_deck(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }).await
+    source.call(pb::OpenDeckRequest { hand_id, opened_by, reason, request_id, quiet }).await
 }

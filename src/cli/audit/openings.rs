@@ -8,6 +8,7 @@ use super::source::{HandSource, SourceArgs};
 use crate::cli::args::database::Mode;
 use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::output::{advise, warn};
+use crate::client::Pager;
 use crate::pb;
 use crate::text::{escape_for_history, escape_line};
 
@@ -32,8 +33,8 @@ pub(in crate::cli) struct OpeningsArgs {
 
 /// Prints the deck openings, and returns the exit code.
 pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
-    let mut source = args.source.open(Mode::Read).await?;
-    let listed = print_openings(args, &mut source).await;
+    let source = args.source.open(Mode::Read).await?;
+    let listed = print_openings(args, &source).await;
     source.close().await;
     let (count, damaged) = listed?;
     if count == 0 {
@@ -46,26 +47,22 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
 }
 
 /// Prints the openings on all pages. Returns the number of openings, and the IDs of the tables with damaged records.
-async fn print_openings(args: &OpeningsArgs, source: &mut HandSource) -> anyhow::Result<(usize, BTreeSet<String>)> {
+async fn print_openings(args: &OpeningsArgs, source: &HandSource) -> anyhow::Result<(usize, BTreeSet<String>)> {
     let id = |id: Option<Uuid>| id.map(|id| id.to_string()).unwrap_or_default();
-    let mut request =
+    let request =
         pb::ListDeckOpeningsRequest { table_id: id(args.table), hand_id: id(args.hand), ..Default::default() };
     let mut count = 0;
     let mut damaged = BTreeSet::new();
 
-    loop {
-        let page = source.list_deck_openings(request.clone()).await?;
+    let mut pages = Pager::new(request);
+    while let Some(page) = pages.next(|request| source.call(request)).await? {
         for opening in &page.openings {
             say!("{}", escape_line(&format_opening(opening)));
         }
         count += page.openings.len();
         damaged.extend(page.damaged_table_ids);
-
-        if page.next_page_token.is_empty() {
-            return Ok((count, damaged));
-        }
-        request.page_token = page.next_page_token;
     }
+    Ok((count, damaged))
 }
 
 /// Formats an opening as one line. User-supplied text is quoted, so that a name cannot pose as an authenticated caller.

@@ -6,21 +6,16 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use uuid::Uuid;
 
-use crate::cli::files::AtomicFile;
-use crate::ledger::HandId;
+use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::os;
 
 pub(super) enum Output {
     /// Standard output, a pipe or a device. Writes to a stream cannot be undone.
     Stream(Box<dyn Write + Send>),
     File(AtomicFile, File),
-    /// A folder with one `.phh` file for each hand.
-    Folder {
-        path: PathBuf,
-        mode: u32,
-        drafts: Vec<AtomicFile>,
-    },
+    Folder(HandFolder),
 }
 
 impl Output {
@@ -37,18 +32,7 @@ impl Output {
         Ok(Output::File(pending, file))
     }
 
-    /// Writes the text of a hand. Returns `false` if the reader has closed the pipe, as with `| head`.
-    pub fn add_hand(&mut self, hand: HandId, text: &str) -> anyhow::Result<bool> {
-        let Output::Folder { path, mode, drafts } = self else { return self.append(text) };
-        let path = path.join(format!("{hand}.phh"));
-        let name = || path.display().to_string();
-        let (pending, mut file) = AtomicFile::create(&path, *mode).with_context(name)?;
-        file.write_all(text.as_bytes()).with_context(name)?;
-        drafts.push(pending);
-        Ok(true)
-    }
-
-    /// Appends `text` to the stream or single file. Returns `false` if the reader has closed the pipe.
+    /// Appends `text` to the output. Returns `false` if the reader has closed the pipe.
     pub fn append(&mut self, text: &str) -> anyhow::Result<bool> {
         match self {
             Output::Stream(stream) => match stream.write_all(text.as_bytes()).and_then(|()| stream.flush()) {
@@ -58,7 +42,7 @@ impl Output {
             Output::File(pending, file) => {
                 file.write_all(text.as_bytes()).with_context(|| pending.path().display().to_string())?;
             }
-            Output::Folder { .. } => {}
+            Output::Folder(folder) => folder.append(text)?,
         }
         Ok(true)
     }
@@ -71,7 +55,42 @@ impl Output {
                 let name = pending.path().display().to_string();
                 os::sync_file(&file).and_then(|()| pending.publish()).context(name)
             }
-            Output::Folder { drafts, .. } => AtomicFile::publish_all(drafts),
+            Output::Folder(folder) => AtomicFile::publish_all(folder.drafts),
         }
+    }
+}
+
+/// A folder that gets one `.phh` file for each hand of a `.phhs` export.
+pub(super) struct HandFolder {
+    path: PathBuf,
+    drafts: Vec<AtomicFile>,
+    /// The beginning of a hand that is split across responses.
+    unfinished: String,
+}
+
+impl HandFolder {
+    pub fn new(path: &Path) -> HandFolder {
+        HandFolder { path: path.to_owned(), drafts: Vec::new(), unfinished: String::new() }
+    }
+
+    /// Writes the hands that `text` completes. Each begins with the line `[ID]`, and ends with its only empty line.
+    fn append(&mut self, text: &str) -> anyhow::Result<()> {
+        self.unfinished.push_str(text);
+        let Some(last_end) = self.unfinished.rfind("\n\n") else { return Ok(()) };
+
+        for hand in self.unfinished[..last_end].split("\n\n") {
+            // The name comes from the service, so it must not become a path unchecked.
+            let parts = hand.strip_prefix('[').and_then(|rest| rest.split_once("]\n"));
+            let parts = parts.and_then(|(id, fields)| Some((Uuid::try_parse(id).ok()?, fields)));
+            let (id, fields) = parts.context("the service has sent a hand without its ID")?;
+
+            let path = self.path.join(format!("{id}.phh"));
+            let name = || path.display().to_string();
+            let (pending, mut file) = AtomicFile::create(&path, PRIVATE_MODE).with_context(name)?;
+            file.write_all(format!("{fields}\n").as_bytes()).with_context(name)?;
+            self.drafts.push(pending);
+        }
+        self.unfinished.drain(..last_end + 2);
+        Ok(())
     }
 }

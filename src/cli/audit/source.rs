@@ -2,20 +2,20 @@
 
 use std::sync::Arc;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
+use tonic::Status;
 
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::deck_keys;
-use crate::client::{self, Address, Client};
+use crate::client::{self, Address, Call, Client};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
-use crate::grpc::InProcessApi;
 use crate::store::StoreError;
 use crate::world::World;
-use crate::{pb, tlog};
+use crate::{grpc, pb, tlog};
 
 /// Options that select a service or a database to read from.
 #[derive(Clone, Debug, clap::Args)]
@@ -37,15 +37,19 @@ pub(super) struct SourceArgs {
     pub keys: KeysConfig,
 }
 
-/// A running service or a directly opened database. Both offer the same API calls.
-pub(super) enum HandSource {
-    Service { client: Box<Client>, address: Box<Address> },
-    Database { direct: InProcessApi, url: DatabaseUrl, has_deck_keys: bool },
+/// A client of a running service, or of a dealer in this process that has opened a database.
+pub(super) struct HandSource {
+    pub client: Client,
+    pub location: Location,
 }
 
-/// Creates a dealer that uses the database directly and runs no background jobs. The caller must close the dealer's
-/// store when done.
-pub(super) async fn open_dealer(
+pub(super) enum Location {
+    Service(Box<Address>),
+    Database { dealer: Arc<Dealer>, url: DatabaseUrl, has_deck_keys: bool },
+}
+
+/// Creates a dealer that uses the database directly and runs no background jobs.
+async fn open_dealer(
     url: &DatabaseUrl,
     postgres: &PostgresConfig,
     keys: &KeysConfig,
@@ -81,75 +85,53 @@ impl SourceArgs {
         log_keys: impl FnOnce(&DatabaseUrl) -> anyhow::Result<Vec<Signer>>,
     ) -> anyhow::Result<HandSource> {
         let Some(url) = &self.database else {
-            let client = Box::new(self.access.connect(&self.connect).await?);
-            return Ok(HandSource::Service { client, address: Box::new(self.connect.clone()) });
+            let client = self.access.connect(&self.connect).await?;
+            return Ok(HandSource { client, location: Location::Service(Box::new(self.connect.clone())) });
         };
         let url = DatabaseUrl::parse(url)?;
         let log_keys = log_keys(&url)?;
         let has_deck_keys = deck_keys::available_keys(&url, &self.keys)?.is_some();
         let dealer = open_dealer(&url, &self.postgres, &self.keys, mode).await?;
         let log_keys = tlog::keys_for_store(&log_keys, dealer.store()).await;
-        let dealer = dealer.with_log_keys(log_keys.with_context(|| format!("database {url}"))?);
-        Ok(HandSource::Database { direct: InProcessApi(Arc::new(dealer)), url, has_deck_keys })
+        let dealer = Arc::new(dealer.with_log_keys(log_keys.with_context(|| format!("database {url}"))?));
+        let client = Client::in_process(grpc::serve_in_process(&dealer)?);
+        Ok(HandSource { client, location: Location::Database { dealer, url, has_deck_keys } })
     }
-}
-
-/// Defines one method per API call. Each method forwards its request to the service or the database.
-macro_rules! calls {
-    ($($service:ident.$call:ident($request:ident) -> $response:ident;)+) => {
-        $(pub async fn $call(&mut self, ask: pb::$request) -> anyhow::Result<pb::$response> {
-            let answer = match self {
-                HandSource::Service { client, address } => {
-                    let response = Box::pin(client.$service.$call(ask)).await;
-                    response.map_err(|status| client::explain_connection_loss(status, address))
-                }
-                HandSource::Database { direct, .. } => Box::pin(direct.$call(ask)).await,
-            };
-            Ok(answer.map_err(|status| self.add_hint(status.into()))?.into_inner())
-        })+
-    };
 }
 
 impl HandSource {
-    calls! {
-        log.get_checkpoint(GetCheckpointRequest) -> GetCheckpointResponse;
-        log.get_evidence(GetEvidenceRequest) -> GetEvidenceResponse;
-        histories.list_hands(ListHandsRequest) -> ListHandsResponse;
-        audits.open_deck(OpenDeckRequest) -> OpenDeckResponse;
-        audits.list_deck_openings(ListDeckOpeningsRequest) -> ListDeckOpeningsResponse;
+    pub async fn call<C: Call>(&self, request: C) -> anyhow::Result<C::Response> {
+        Box::pin(request.send(self.client.clone())).await.map_err(|status| self.explain(status))
     }
 
     /// Returns the name in the caller's token or certificate, or `None` if the caller is not authenticated.
-    pub async fn caller_name(&mut self) -> anyhow::Result<Option<String>> {
-        let HandSource::Service { client, .. } = self else { return Ok(None) };
-        let info = client
-            .server
-            .get_server_info(pb::GetServerInfoRequest {})
-            .await
-            .context("cannot get the caller's name from the service")?;
-        Ok(Some(info.into_inner().caller_name).filter(|name| !name.is_empty()))
+    pub async fn caller_name(&self) -> anyhow::Result<Option<String>> {
+        let Location::Service(_) = self.location else { return Ok(None) };
+        let info =
+            self.call(pb::GetServerInfoRequest {}).await.context("cannot get the caller's name from the service")?;
+        Ok(Some(info.caller_name).filter(|name| !name.is_empty()))
     }
 
     pub async fn close(self) {
-        if let HandSource::Database { direct, .. } = self {
-            direct.0.store().close().await;
+        if let Location::Database { dealer, .. } = self.location {
+            dealer.store().close().await;
         }
     }
 
-    /// Adds context to an error, and a hint if the user can fix the problem.
-    fn add_hint(&self, error: anyhow::Error) -> anyhow::Error {
-        match (self, error_reason(&error).as_str()) {
-            (HandSource::Service { address, .. }, "METHOD_NOT_FOUND") => {
-                anyhow::anyhow!("the service at {address} is too old for this command: upgrade all its dealers")
+    /// Adds context to the error of a call, and a hint if the user can fix the problem.
+    pub fn explain(&self, status: Status) -> anyhow::Error {
+        match (&self.location, client::reason(&status).as_str()) {
+            (Location::Service(address), "METHOD_NOT_FOUND") => {
+                anyhow!("the service at {address} is too old for this command: upgrade all its dealers")
             }
-            (HandSource::Service { .. }, _) => error,
+            (Location::Service(address), _) => client::explain_connection_loss(status, address).into(),
             // Replace the error, because it would mention the throwaway key that `open_dealer` generated.
-            (HandSource::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
-                anyhow::anyhow!("database {url}: hidden cards cannot be read without the deck key: add --key-file")
+            (Location::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
+                anyhow!("database {url}: hidden cards cannot be read without the deck key: add --key-file")
             }
-            (HandSource::Database { url, .. }, "DECK_UNREADABLE") => error
+            (Location::Database { url, .. }, "DECK_UNREADABLE") => anyhow!(status)
                 .context(format!("database {url}: reading hidden cards requires this database's key in --key-file")),
-            (HandSource::Database { url, .. }, _) => error.context(format!("database {url}")),
+            (Location::Database { url, .. }, _) => anyhow!(status).context(format!("database {url}")),
         }
     }
 }

@@ -1,6 +1,5 @@
 //! Calls the service with a timeout and retries, and reads lists page by page.
 
-use std::mem::take;
 use std::time::Duration;
 
 use anyhow::anyhow;
@@ -8,8 +7,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::currencies::CurrenciesInUse;
-use crate::client::{Address, Client, FailedCall};
-use crate::pb;
+use crate::client::{Address, Call, Client, FailedCall, ListCall, Pager};
 
 /// The maximum page size that the service allows.
 const PAGE_SIZE: i32 = 1000;
@@ -63,6 +61,7 @@ impl Service {
         let mut delays = RETRY_DELAYS_MS.into_iter();
         loop {
             let response = timeout(self.call_timeout, Box::pin(request.clone().send(self.client.clone()))).await;
+            let response = response.map(|response| response.map_err(FailedCall::from));
             match (response.map_err(|_| timeout_error(&self.address, self.call_timeout))?, delays.next()) {
                 (Ok(response), _) => return Ok(response),
                 (Err(failed), Some(delay)) if failed.again => sleep(Duration::from_millis(delay)).await,
@@ -86,9 +85,8 @@ impl Service {
     pub async fn list<L: ListCall>(&self, request: L, limit: usize) -> anyhow::Result<(L::Response, Pages<'_, L>)> {
         let mut pages = Pages {
             service: self,
-            request,
+            pager: Pager::new(request),
             rows: Vec::new(),
-            token: String::new(),
             damaged: Vec::new(),
             remaining: limit,
         };
@@ -101,13 +99,12 @@ impl Service {
     }
 }
 
-/// A pager over the remaining rows of a list.
+/// The remaining rows of a list.
 pub(super) struct Pages<'a, L: ListCall> {
     pub service: &'a Service,
-    request: L,
+    pager: Pager<L>,
     /// Rows that have been fetched but not yet returned.
     rows: Vec<L::Row>,
-    token: String,
     /// The IDs or descriptions of the rows that the service could not read.
     pub damaged: Vec<String>,
     /// How many more rows the limit allows.
@@ -118,7 +115,7 @@ impl<L: ListCall> Pages<'_, L> {
     /// Returns the next non-empty batch of rows, or `None` at the end of the list or at the limit.
     pub async fn next(&mut self) -> anyhow::Result<Option<Vec<L::Row>>> {
         // A page can be empty even though more pages follow.
-        while self.rows.is_empty() && !self.token.is_empty() {
+        while self.rows.is_empty() && !self.pager.is_done() {
             self.fetch_page().await?;
         }
         let count = self.rows.len().min(self.remaining);
@@ -128,7 +125,7 @@ impl<L: ListCall> Pages<'_, L> {
 
     /// Returns whether the list is known to have no rows, not even unreadable ones. Call this only before `next`.
     pub fn is_empty(&self) -> bool {
-        self.rows.is_empty() && self.token.is_empty() && self.damaged.is_empty()
+        self.rows.is_empty() && self.pager.is_done() && self.damaged.is_empty()
     }
 
     /// Returns whether the limit truncated the list. Call this only after `next` has returned `None`.
@@ -140,104 +137,21 @@ impl<L: ListCall> Pages<'_, L> {
         // Request one row beyond the limit to detect truncation. A page token alone does not prove that more rows
         // exist.
         let size = i32::try_from(self.remaining.saturating_add(1)).unwrap_or(PAGE_SIZE).min(PAGE_SIZE);
-        let response = self.service.call(self.request.with_page(size, take(&mut self.token))).await;
+        self.pager.set_page_size(size);
+        let response = self.pager.next(|request| self.service.call(request)).await;
 
         // `ListTransfers` fails at a damaged row, but its error includes a page token to resume from.
         if let Some(failed) = response.as_ref().err().and_then(|error| error.downcast_ref::<FailedCall>())
             && let Some(token) = failed.facts.get("nextPageToken")
         {
-            self.token.clone_from(token);
+            self.pager.continue_at(token);
             self.damaged.push(format!("a row ({})", failed.message));
             return Ok(L::Response::default());
         }
 
-        let mut response = response?;
-        (self.rows, self.token) = L::take_page(&mut response);
+        let mut response = response?.unwrap_or_default();
+        self.rows = L::take_rows(&mut response);
         self.damaged.extend_from_slice(L::damaged_ids(&response));
         Ok(response)
     }
-}
-
-/// A request that is safe to retry.
-pub(super) trait Call: Clone + Send {
-    type Response: Default + Send;
-
-    fn send(self, client: Client) -> impl Future<Output = Result<Self::Response, FailedCall>> + Send;
-}
-
-/// A request with a paginated response.
-pub(super) trait ListCall: Call {
-    type Row: Send;
-
-    fn with_page(&self, size: i32, token: String) -> Self;
-
-    /// Removes the rows and the next page token from a response, and returns them.
-    fn take_page(response: &mut Self::Response) -> (Vec<Self::Row>, String);
-
-    /// Returns the IDs of the unreadable rows that the page omits.
-    fn damaged_ids(_response: &Self::Response) -> &[String] {
-        &[]
-    }
-}
-
-macro_rules! calls {
-    ($(
-        $request:ident => $response:ident $([$rows:ident: $row:ident $(, $damaged:ident)?])?,
-        $service:ident.$method:ident;
-    )+) => {$(
-        impl Call for pb::$request {
-            type Response = pb::$response;
-
-            async fn send(self, mut client: Client) -> Result<pb::$response, FailedCall> {
-                Ok(client.$service.$method(self).await?.into_inner())
-            }
-        }
-
-        $(impl ListCall for pb::$request {
-            type Row = pb::$row;
-
-            fn with_page(&self, page_size: i32, page_token: String) -> Self {
-                Self { page_size, page_token, ..self.clone() }
-            }
-
-            fn take_page(response: &mut pb::$response) -> (Vec<pb::$row>, String) {
-                (take(&mut response.$rows), take(&mut response.next_page_token))
-            }
-
-            $(fn damaged_ids(response: &pb::$response) -> &[String] {
-                &response.$damaged
-            })?
-        })?
-    )+};
-}
-
-calls! {
-    ListTablesRequest => ListTablesResponse [tables: TableSummary, damaged_table_ids], tables.list_tables;
-    ListHandsRequest => ListHandsResponse [hands: HandSummary, damaged_hand_ids], histories.list_hands;
-    ListTransfersRequest => ListTransfersResponse [transfers: Transfer], wallets.list_transfers;
-    ListTableChangesRequest => ListTableChangesResponse [changes: TableChange, damaged_records],
-        audits.list_table_changes;
-    ListWalletsRequest => ListWalletsResponse [wallets: Wallet], wallets.list_wallets;
-    ListStaffRecordsRequest => ListStaffRecordsResponse [records: StaffRecord], staff.list_staff_records;
-    SuspendPlayerRequest => SuspendPlayerResponse, staff.suspend_player;
-    ReinstatePlayerRequest => ReinstatePlayerResponse, staff.reinstate_player;
-    SeizeChipsRequest => SeizeChipsResponse, staff.seize_chips;
-    RevokeTokensRequest => RevokeTokensResponse, staff.revoke_tokens;
-    RestoreTokensRequest => RestoreTokensResponse, staff.restore_tokens;
-    PauseTournamentRequest => PauseTournamentResponse, staff.pause_tournament;
-    ResumeTournamentRequest => ResumeTournamentResponse, staff.resume_tournament;
-    StopPlayRequest => StopPlayResponse, staff.stop_play;
-    ResumePlayRequest => ResumePlayResponse, staff.resume_play;
-    GetRakeReportRequest => GetRakeReportResponse [rows: RakeReportRow], reports.get_rake_report;
-    ListSessionsRequest => ListSessionsResponse [sessions: PlayerSession], reports.list_sessions;
-    GetPairReportRequest => GetPairReportResponse [hands: SharedHand], reports.get_pair_report;
-    ListSuspiciousPairsRequest => ListSuspiciousPairsResponse [pairs: PlayerPair], reports.list_suspicious_pairs;
-    ListResultsRequest => ListResultsResponse [results: PlayerResult], reports.list_results;
-    ListQuickLossesRequest => ListQuickLossesResponse [losses: QuickLoss], reports.list_quick_losses;
-    GetBooksRequest => GetBooksResponse, reports.get_books;
-    GetPeriodBooksRequest => GetPeriodBooksResponse [rows: BooksRow], reports.get_period_books;
-    GetStatementRequest => GetStatementResponse [rows: StatementRow], reports.get_statement;
-    ListBalancesRequest => ListBalancesResponse [balances: PlayerBalance], reports.list_balances;
-    ListPaymentsRequest => ListPaymentsResponse [payments: Transfer, damaged_records], wallets.list_payments;
-    RebuildReportsRequest => RebuildReportsResponse, reports.rebuild_reports;
 }

@@ -115,7 +115,7 @@ fn combine_errors(mut errors: Vec<ConfigError>) -> anyhow::Error {
 ///
 /// # Errors
 /// A separate error for each problem found.
-pub(in crate::cli) fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<ConfigError>> {
+fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<ConfigError>> {
     let mut errors = ConfigErrors::default();
     for error in telemetry_settings(config).check() {
         // All telemetry errors except those in the log filter can depend on the machine's `OTEL_*` variables.

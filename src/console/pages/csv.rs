@@ -7,7 +7,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
 use super::{books, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, wallets};
-use crate::client::{Problem, ProblemKind};
+use crate::client::{Pager, Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
@@ -32,15 +32,14 @@ macro_rules! lists {
                     let mut request = $request;
                     let mut sheet = CsvBuilder::new($context, $columns).await?;
                     (request.page_size, request.page_token) = (PAGE_SIZE, String::new());
-                    loop {
-                        let $page = call!($context, $service.$method(request.clone()))?;
+                    let mut pages = Pager::new(request);
+                    let fetch = |request| async move { call!($context, $service.$method(request)) };
+                    while let Some($page) = pages.next(fetch).await? {
                         sheet.add_rows($context, $rows)?;
-                        if $page.next_page_token.is_empty() {
-                            let name = format!("{}{}.csv", $name, if sheet.is_complete { "" } else { "-incomplete" });
-                            return Ok(http::download_response(&name, "text/csv; charset=utf-8", sheet.text));
-                        }
-                        request.page_token = $page.next_page_token;
                     }
+
+                    let name = format!("{}{}.csv", $name, if sheet.is_complete { "" } else { "-incomplete" });
+                    Ok(http::download_response(&name, "text/csv; charset=utf-8", sheet.text))
                 }.boxed(),)+
                 _ => std::future::ready(Err(http::not_found())).boxed(),
             }
@@ -144,21 +143,19 @@ impl<R> CsvBuilder<R> {
 }
 
 async fn load_table_names(context: &PageContext) -> PageResult<BTreeMap<String, String>> {
-    let mut request = pb::ListTablesRequest {
+    let mut pages = Pager::new(pb::ListTablesRequest {
         include_closed: true,
         all_currencies: true,
         page_size: PAGE_SIZE,
         ..Default::default()
-    };
+    });
 
     let mut names = BTreeMap::new();
     for _ in 0..TABLE_NAME_PAGES {
-        let page = call!(context, tables.list_tables(request.clone()))?;
-        names.extend(page.tables.into_iter().filter_map(|table| Some((table.table_id, table.settings?.display_name))));
-        if page.next_page_token.is_empty() {
+        let Some(page) = pages.next(|request| async move { call!(context, tables.list_tables(request)) }).await? else {
             break;
-        }
-        request.page_token = page.next_page_token;
+        };
+        names.extend(page.tables.into_iter().filter_map(|table| Some((table.table_id, table.settings?.display_name))));
     }
     Ok(names)
 }

@@ -38,7 +38,7 @@ pub async fn verify_hand(page: &PageContext, hand: &pb::Hand) -> Verdict {
 
 fn verify_file(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
     let unreadable = || Verdict::Missing("this version of the console cannot read the evidence".to_owned());
-    let Ok(AnyFile::Evidence(file)) = AnyFile::read(file.into_bytes()) else { return unreadable() };
+    let Ok(AnyFile::Evidence(file)) = AnyFile::read(file.as_bytes()) else { return unreadable() };
 
     match file.verify_hand(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => unreadable(),

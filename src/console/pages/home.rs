@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use super::{buy_in, lobby, room, staff};
+use crate::client::Pager;
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{amount, panel};
 use crate::console::html::{format, terms};
@@ -59,11 +60,11 @@ pub async fn page(page: &PageContext) -> PageResult {
 }
 
 async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {
-    let mut request = pb::ListTablesRequest { all_currencies: true, page_size: 1000, ..Default::default() };
+    let request = pb::ListTablesRequest { all_currencies: true, page_size: 1000, ..Default::default() };
     let mut tables = TableGroups::default();
 
-    loop {
-        let page = call!(context, tables.list_tables(request.clone()))?;
+    let mut pages = Pager::new(request);
+    while let Some(page) = pages.next(|request| async move { call!(context, tables.list_tables(request)) }).await? {
         tables.has_others |= !page.damaged_table_ids.is_empty();
         for table in page.tables {
             if is_seated(context, &table) {
@@ -76,30 +77,21 @@ async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {
                 tables.has_others = true;
             }
         }
-
-        if page.next_page_token.is_empty() {
-            return Ok(tables);
-        }
-        request.page_token = page.next_page_token;
     }
+    Ok(tables)
 }
 
 /// Lists the closed tables at which the player still has a seat.
 async fn list_own_closed_tables(context: &PageContext) -> PageResult<Vec<pb::TableSummary>> {
     let player_id = context.player().to_owned();
-    let mut request =
-        pb::ListTablesRequest { player_id, include_closed: true, all_currencies: true, ..Default::default() };
+    let request = pb::ListTablesRequest { player_id, include_closed: true, all_currencies: true, ..Default::default() };
     let mut closed = Vec::new();
 
-    loop {
-        let page = call!(context, tables.list_tables(request.clone()))?;
+    let mut pages = Pager::new(request);
+    while let Some(page) = pages.next(|request| async move { call!(context, tables.list_tables(request)) }).await? {
         closed.extend(page.tables.into_iter().filter(|table| table.status() == pb::TableStatus::Closed));
-
-        if page.next_page_token.is_empty() {
-            return Ok(closed);
-        }
-        request.page_token = page.next_page_token;
     }
+    Ok(closed)
 }
 
 fn is_seated(page: &PageContext, table: &pb::TableSummary) -> bool {

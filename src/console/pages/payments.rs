@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use super::{days, filter};
+use crate::client::Pager;
 use crate::console::context::PageContext;
 use crate::console::html::{format, links, widgets};
 use crate::console::http::PageResult;
@@ -37,23 +38,19 @@ pub fn list_request(page: &PageContext) -> PageResult<pb::ListPaymentsRequest> {
 
 /// Reads a full page. A search for a caller can need several calls for that.
 async fn read_page(page: &PageContext) -> PageResult<pb::ListPaymentsResponse> {
-    let mut request = list_request(page)?;
-    let mut list = pb::ListPaymentsResponse { next_page_token: page.param("payments"), ..Default::default() };
-    let mut missing = PAGE_SIZE;
+    let mut pages = Pager::new(pb::ListPaymentsRequest { page_token: page.param("payments"), ..list_request(page)? });
+    let mut list = pb::ListPaymentsResponse::default();
 
-    loop {
-        request.page_size = i32::try_from(missing).unwrap_or_default();
-        request.page_token = list.next_page_token;
-        let part = call!(page, wallets.list_payments(request.clone()))?;
-
-        missing = missing.saturating_sub(part.payments.len() + part.damaged_records.len());
+    while let missing @ 1.. = PAGE_SIZE.saturating_sub(list.payments.len() + list.damaged_records.len()) {
+        pages.set_page_size(i32::try_from(missing).unwrap_or_default());
+        let Some(part) = pages.next(|request| async move { call!(page, wallets.list_payments(request)) }).await? else {
+            break;
+        };
         list.payments.extend(part.payments);
         list.damaged_records.extend(part.damaged_records);
         list.next_page_token = part.next_page_token;
-        if missing == 0 || list.next_page_token.is_empty() {
-            return Ok(list);
-        }
     }
+    Ok(list)
 }
 
 async fn render_list(page: &PageContext) -> PageResult<Markup> {

@@ -3,7 +3,7 @@
 use maud::html;
 
 use super::lobby;
-use crate::client::ProblemKind;
+use crate::client::{Pager, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::{format, links, widgets};
 use crate::console::http::{self, PageResult};
@@ -78,14 +78,11 @@ async fn find_tables_by_name(context: &PageContext, part: &str) -> PageResult<Ve
         format::table_name(&table.table_id, table.settings.as_ref()).to_lowercase().contains(part)
     };
     let mut tables = Vec::new();
-    let mut page_token = String::new();
-    loop {
-        let request = pb::ListTablesRequest { page_token, page_size: 500, all_currencies: true, ..Default::default() };
-        let page = call!(context, tables.list_tables(request))?;
+    let mut pages = Pager::new(pb::ListTablesRequest { page_size: 500, all_currencies: true, ..Default::default() });
+    while tables.len() < MAX_TABLES
+        && let Some(page) = pages.next(|request| async move { call!(context, tables.list_tables(request)) }).await?
+    {
         tables.extend(page.tables.into_iter().filter(matches).take(MAX_TABLES - tables.len()));
-        page_token = page.next_page_token;
-        if page_token.is_empty() || tables.len() == MAX_TABLES {
-            return Ok(tables);
-        }
     }
+    Ok(tables)
 }

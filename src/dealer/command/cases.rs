@@ -3,9 +3,6 @@
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::store::staff::{SHARED_CASE, StaffRecord, StaffRequest, is_unnamed_case};
 
-/// The start of the text that describes `case_id` when a request without one could mean several cases.
-pub(crate) const SEVERAL_CASES: &str = "the ID of one case, because several unnamed ones are open";
-
 /// The number of IDs that an error lists. A long error would not fit into the response headers.
 const MAX_LISTED: usize = 10;
 
@@ -22,7 +19,8 @@ pub(super) fn select_existing_case(request: &StaffRequest, open: &[StaffRecord])
         [only] => Ok(with_case(request, only)),
         _ => {
             let ids: Vec<_> = unnamed.into_iter().take(MAX_LISTED).map(quote_case).collect();
-            Err(invalid_case(format!("{SEVERAL_CASES}: {}", ids.join(", "))))
+            let expected = format!("the ID of one case, because several unnamed ones are open: {}", ids.join(", "));
+            Err(DealerError::Invalid(InvalidFields::with_reason("case_id", "SEVERAL_CASES", expected)))
         }
     }
 }
@@ -43,5 +41,5 @@ pub(super) fn quote_case(id: &str) -> String {
 }
 
 pub(super) fn invalid_case(expected: String) -> DealerError {
-    DealerError::Invalid(InvalidFields { fields: vec![("case_id".to_owned(), expected)] })
+    DealerError::Invalid(InvalidFields::one("case_id", expected))
 }

@@ -32,7 +32,7 @@ pub(crate) fn is_heartbeat_overdue(clock: TournamentClock, now: Micros) -> bool 
 
 /// Reads a tournament's clock, and returns it with the time of the read.
 pub(super) async fn read_clock(state: &State, key: &TournamentKey) -> Result<(TournamentClock, Micros), StoreError> {
-    let stored = state.clock_store()?.clocks(Some(key)).await?.pop();
+    let stored = state.store.parts().clocks.clocks(Some(key)).await?.pop();
     let now = stored.as_ref().and_then(|stored| stored.read_at).unwrap_or_else(|| state.now());
     Ok((stored.map_or(TournamentClock::new(key.start), |stored| stored.clock), now))
 }
@@ -63,7 +63,7 @@ pub(super) async fn update_clock(
         if new != old {
             state.admit_commit(None).await?;
         }
-        let is_stored = new == old || state.clock_store()?.change_clock(ClockChange { key, old, new }).await?;
+        let is_stored = new == old || state.store.parts().clocks.change_clock(ClockChange { key, old, new }).await?;
         // If the store was slow to respond, that delay may itself count as an outage, so check again.
         if is_stored && (new.alive_at.is_none() || state.now().0.abs_diff(began.0) <= MAX_HEARTBEAT_AGE) {
             return Ok(new);
@@ -94,9 +94,6 @@ pub(super) async fn copy_clock_to_table(
     let state = &*dealer.state;
     let table = cached.table.state();
     let Some(key) = table.clock_key() else { return Ok(false) };
-    if state.store.parts().clocks.is_none() {
-        return Ok(false);
-    }
     let Some(schedule) = table.settings.tournament.as_deref() else { return Ok(false) };
 
     let stops = update_clock(state, &key, &|clock, now| with_required_heartbeats(schedule, clock, now)).await?.stops;

@@ -44,8 +44,10 @@ pub(super) async fn decide_request(
         TableRequest::TimeOut { .. } | TableRequest::RestartClock { .. } | TableRequest::EndCut { .. }
     );
     if is_clock && !is_from_dealer {
-        let fields = vec![("actor".to_owned(), "the dealer, because only the dealer runs the clock".to_owned())];
-        return Err(DealerError::Invalid(InvalidFields { fields }));
+        return Err(DealerError::Invalid(InvalidFields::one(
+            "actor",
+            "the dealer, because only the dealer runs the clock",
+        )));
     }
 
     match decide_effect(state, cached, context, request, arrived).await? {

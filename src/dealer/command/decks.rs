@@ -51,11 +51,7 @@ impl Dealer {
         request: DeckRequest,
     ) -> Result<OpenedHand, DealerError> {
         let DeckRequest { auditor, reason, quiet, context } = request;
-        let command = if quiet {
-            TableCommand::OpenDeckQuietly { hand, auditor, reason }
-        } else {
-            TableCommand::OpenDeck { hand, auditor, reason }
-        };
+        let command = TableCommand::OpenDeck { hand, auditor, reason, quiet };
         let done = execute(self, table, &context, &TableRequest::Table(command)).await?;
         let opened =
             show::load_hand_with_deck(&self.state, &done.table, hand).await.map_err(DealerError::after_commit)?;

@@ -31,7 +31,6 @@ mod tournament;
 mod wallets;
 
 pub(super) use auto_commands::auto_command_request;
-pub(crate) use cases::SEVERAL_CASES;
 pub(super) use clock_copy::is_heartbeat_overdue;
 pub use context::{PLAYER, RequestContext, RequestId};
 pub(crate) use decks::DeckRequest;

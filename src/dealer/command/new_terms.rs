@@ -67,8 +67,7 @@ fn active_players(cached: &CachedTable) -> impl Iterator<Item = (Seat, &Occupant
 fn check_nobody_is_active(cached: &CachedTable) -> Result<(), DealerError> {
     if cached.table.state().settings.tournament.is_some() {
         let expected = "no value at a tournament table, where players who sit out still pay antes";
-        let fields = vec![("sit_players_out".to_owned(), expected.to_owned())];
-        return Err(DealerError::Invalid(InvalidFields { fields }));
+        return Err(DealerError::Invalid(InvalidFields::one("sit_players_out", expected)));
     }
 
     // The dealer acts for a player who sits out after two missed turns. A table manager must not fold anybody's hand.

@@ -21,7 +21,7 @@ impl Dealer {
             self.apply_stop_to_clocks().await?;
         }
 
-        let record = add_staff_record_once(state, request, state.staff_store()?.add_staff_record(request)).await?;
+        let record = add_staff_record_once(state, request, state.store.parts().staff.add_staff_record(request)).await?;
         Ok((record, self.apply_play_status().await.map_err(DealerError::after_commit)?))
     }
 
@@ -50,7 +50,7 @@ impl Dealer {
             self.apply_stop_to_clocks().await?;
         }
 
-        let Some(store) = self.state.store.parts().clocks else { return Ok(is_stopped) };
+        let store = self.state.store.parts().clocks;
         for stored in store.clocks(None).await? {
             if !stored.is_copied || (!is_stopped && stored.clock.hold != ClockHold::NoStop) {
                 skip_if_damaged(&stored.key, Box::pin(self.copy_clock_to_tables(&stored.key)).await)?;

@@ -189,7 +189,7 @@ pub(super) async fn prepare_transfer(
     context: &RequestContext,
     origin: Origin,
 ) -> Result<NewTransfer, DealerError> {
-    let stream = Stream::Wallet(wallet.player.clone());
+    let stream = Stream::Wallet(wallet.key.clone());
     let Some(before) = Chips::new(wallet.balance) else {
         return Err(DealerError::Corrupt(format!("the {stream} holds {}", wallet.balance)));
     };
@@ -205,8 +205,7 @@ pub(super) async fn prepare_transfer(
         Some(_) => Ok(NewTransfer { previous: wallet.tip.hash, record: chained, transfer, request: context.key() }),
         None if transfer.kind.is_gain() => Err(DealerError::ChipLimit),
         None => {
-            let player = wallet.player.clone();
-            Err(DealerError::BalanceTooLow { player, balance: wallet.balance, needed: transfer.chips })
+            Err(DealerError::BalanceTooLow { key: wallet.key.clone(), balance: wallet.balance, needed: transfer.chips })
         }
     }
 }

@@ -202,12 +202,10 @@ fn hash_table_command(command: &TableCommand) -> RequestHash {
             request_hash("SetSittingOut", &[player.as_str().as_bytes(), &[u8::from(*sitting_out)]])
         }
         TableCommand::CollectRake => request_hash("CollectRake", &[]),
-        TableCommand::OpenDeck { hand, auditor, reason } => {
-            request_hash("OpenDeck", &[&hand.to_be_bytes(), auditor.as_bytes(), reason.as_bytes()])
-        }
-        TableCommand::OpenDeckQuietly { hand, auditor, reason } => {
-            request_hash("OpenDeckQuietly", &[&hand.to_be_bytes(), auditor.as_bytes(), reason.as_bytes()])
-        }
+        TableCommand::OpenDeck { hand, auditor, reason, quiet } => request_hash(
+            if *quiet { "OpenDeckQuietly" } else { "OpenDeck" },
+            &[&hand.to_be_bytes(), auditor.as_bytes(), reason.as_bytes()],
+        ),
         TableCommand::Close => request_hash("CloseTable", &[]),
         TableCommand::TakeSeatAs { seat, player, chips, name } => {
             let seat = [seat.map_or(0, Seat::number)];

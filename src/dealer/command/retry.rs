@@ -4,8 +4,8 @@
 use super::context::RequestContext;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, State};
-use crate::engine::{PlayerId, TableEvent};
-use crate::ledger::{Seq, TableId};
+use crate::engine::TableEvent;
+use crate::ledger::{Seq, TableId, WalletKey};
 use crate::record::{HandRecord, RequestHash, TableRecord, Tip, WalletRecord};
 use crate::store::{Epoch, StoreError};
 
@@ -16,7 +16,7 @@ pub(super) enum RequestIdScope<'a> {
     Table(TableId),
     /// The first record of a table, which creates it.
     NewTable(TableId),
-    Wallet(&'a PlayerId),
+    Wallet(&'a WalletKey),
 }
 
 /// A request that was already executed.
@@ -67,8 +67,8 @@ pub(super) async fn find_original_request(
             let TableRecord { origin, event, .. } = TableRecord::decode(&record.bytes)?;
             (record.tip(), origin, Some(event))
         }
-        RequestIdScope::Wallet(player) => {
-            let Some(record) = state.store.wallet_request(player, &context.key()).await? else { return Ok(None) };
+        RequestIdScope::Wallet(key) => {
+            let Some(record) = state.store.wallet_request(key, &context.key()).await? else { return Ok(None) };
             (record.tip(), WalletRecord::decode(&record.bytes)?.origin, None)
         }
     };

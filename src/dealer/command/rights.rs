@@ -14,13 +14,6 @@ pub(crate) enum Rights {
 }
 
 impl Rights {
-    // The values of `DealerError::PlatformOnly` that map to a specific `cause` in the API.
-    pub(crate) const SHORTEN_CLOCK: &str =
-        "add a clock, or shorten time_to_act, time_bank or reconnect_time, while any player is seated";
-    pub(crate) const SHOW_MORE_CARDS: &str =
-        "change to rules that show losing or mucked hands to more people, while any player is seated";
-    pub(crate) const KEEP_LEAVER_IN_PLAY: &str = "keep this player in play: they are already leaving after the hand";
-
     /// Checks that these rights allow `event`. `before` is the table state from which the event was decided. If that
     /// state is stale, the commit will fail.
     pub(super) fn check_event_allowed(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
@@ -33,11 +26,12 @@ impl Rights {
             TableEvent::LeavesAfterPlay { seat, .. }
                 if before.seats[*seat].as_ref().is_some_and(is_leaving_without_playing) =>
             {
-                Some(Rights::KEEP_LEAVER_IN_PLAY)
+                let what = "keep this player in play: they are already leaving after the hand";
+                Some(DealerError::PlatformOnly { cause: "ALREADY_LEAVING", what })
             }
             _ => None,
         };
-        refused.map_or(Ok(()), |what| Err(DealerError::PlatformOnly(what)))
+        refused.map_or(Ok(()), Err)
     }
 }
 
@@ -45,16 +39,18 @@ const fn is_leaving_without_playing(occupant: &Occupant) -> bool {
     occupant.leaving && !occupant.plays_on
 }
 
-fn forbidden_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<&'static str> {
+fn forbidden_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<DealerError> {
     let turns_on = |is_on: fn(&Settings) -> bool| is_on(new) && !is_on(old);
     let shows_more = turns_on(|settings| settings.rules.losing_hands == LosingHands::Shown)
         || turns_on(|settings| settings.rules.mucked_hands == MuckedHands::PlayersOfTheHand);
     if turns_on(|settings| settings.open_decks) {
-        Some("turn on open_decks, which shows folded cards")
+        Some(DealerError::platform_only("turn on open_decks, which shows folded cards"))
     } else if is_anybody_seated && is_stricter_clock(old.clock, new.clock) {
-        Some(Rights::SHORTEN_CLOCK)
+        let what = "add a clock, or shorten time_to_act, time_bank or reconnect_time, while any player is seated";
+        Some(DealerError::PlatformOnly { cause: "SHORTER_CLOCK", what })
     } else if is_anybody_seated && shows_more {
-        Some(Rights::SHOW_MORE_CARDS)
+        let what = "change to rules that show losing or mucked hands to more people, while any player is seated";
+        Some(DealerError::PlatformOnly { cause: "MORE_CARDS_SHOWN", what })
     } else {
         None
     }

@@ -9,8 +9,8 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::State;
 use crate::dealer::view::WalletResponse;
-use crate::engine::{Chips, PlayerId};
-use crate::ledger::{Transfer, TransferKind};
+use crate::engine::Chips;
+use crate::ledger::{Transfer, TransferKind, WalletKey};
 use crate::record::{SEIZURE_REFERENCE, seizure_hash, seizure_staff_hash};
 use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
 use crate::store::{Epoch, StoreError, StoredWallet};
@@ -27,7 +27,7 @@ impl Dealer {
     /// Takes chips from a wallet in one of its owner's open cases. Returns the staff record and the withdrawal.
     pub async fn seize(
         &self,
-        wallet_key: &PlayerId,
+        wallet_key: &WalletKey,
         chips: Chips,
         case_id: &str,
         reason: &str,
@@ -79,17 +79,17 @@ impl Seizure<'_> {
         let origin = self.context.build_origin(seizure_hash(&self.withdrawal), state.now());
         let prepared = prepare_transfer(state, self.withdrawal.clone(), &wallet, self.context, origin).await?;
         state.admit_commit(Some(epoch)).await?;
-        let record = state.staff_store()?.commit_seizure(epoch, &prepared, &request).await?;
+        let record = state.store.parts().staff.commit_seizure(epoch, &prepared, &request).await?;
 
         let tip = prepared.record.tip();
-        let wallet = WalletResponse { player: wallet.player, balance: wallet.balance + self.withdrawal.gain(), tip };
+        let wallet = WalletResponse { key: wallet.key, balance: wallet.balance + self.withdrawal.gain(), tip };
         Ok((record, Payment { wallet, record: Some(tip) }))
     }
 
     /// Returns the seizure that was already committed under this request ID. Fails with `RequestIdReused` if a payment
     /// of the wallet or a staff record of the player has used the ID for another request.
     async fn find_original(&self, state: &State, epoch: Epoch) -> Result<Option<(StaffRecord, Payment)>, DealerError> {
-        let record = state.staff_store()?.staff_records(StaffQuery::Request(&self.request), 1).await?.pop();
+        let record = state.store.parts().staff.staff_records(StaffQuery::Request(&self.request), 1).await?.pop();
         if record.as_ref().is_some_and(|record| record.request.hash != self.request.hash) {
             return Err(DealerError::RequestIdReused);
         }

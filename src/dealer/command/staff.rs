@@ -9,7 +9,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::State;
 use crate::engine::PlayerId;
-use crate::ledger::HOUSE;
+use crate::ledger::{HOUSE, WalletKey};
 use crate::record::request_hash;
 use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest, unnamed_case_id};
 use crate::store::{StoreError, WalletFilter};
@@ -50,11 +50,13 @@ impl Dealer {
         allow_no_wallet: bool,
     ) -> Result<(StaffRecord, Vec<StaffRecord>), DealerError> {
         let state = &*self.state;
-        let cases = state.staff_store()?.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
+        let cases = state.store.parts().staff.staff_records(StaffQuery::Cases(player.as_str()), u32::MAX).await?;
         check_player_and_case_exist(state, player, request, &cases, allow_no_wallet).await?;
 
         let record = match select_case(request, cases) {
-            Ok(stored) => add_staff_record_once(state, &stored, state.staff_store()?.add_staff_record(&stored)).await?,
+            Ok(stored) => {
+                add_staff_record_once(state, &stored, state.store.parts().staff.add_staff_record(&stored)).await?
+            }
             // A retry must succeed, whichever cases have been opened since.
             Err(refusal) => find_original_record(state, request).await?.ok_or(refusal)?,
         };
@@ -67,7 +69,8 @@ impl Dealer {
     /// Revokes or restores the tokens issued to a name.
     pub(crate) async fn change_revocation(&self, request: &StaffRequest) -> Result<StaffRecord, DealerError> {
         let record =
-            add_staff_record_once(&self.state, request, self.state.staff_store()?.add_staff_record(request)).await?;
+            add_staff_record_once(&self.state, request, self.state.store.parts().staff.add_staff_record(request))
+                .await?;
         if request.kind == StaffKind::Revoke {
             // A token's issue time has a resolution of one second. Wait for the next second, so that a token issued
             // after the response is valid.
@@ -102,8 +105,13 @@ async fn check_player_and_case_exist(
 ) -> Result<(), DealerError> {
     if !allow_no_wallet
         && cases.is_empty()
-        && let Some(wallets) = state.store.parts().wallet_lists
-        && wallets.list_wallets(&WalletFilter::Owner(player.clone()), None, 1).await?.is_empty()
+        && state
+            .store
+            .parts()
+            .wallet_lists
+            .list_wallets(&WalletFilter::Owner(player.clone()), None, 1)
+            .await?
+            .is_empty()
     {
         return Err(DealerError::PlayerUnknown(player.clone()));
     }
@@ -142,8 +150,8 @@ pub(super) async fn add_staff_record_once(
 /// Returns the record that has this request's ID. Fails with `RequestIdReused` if it belongs to another request.
 async fn find_original_record(state: &State, request: &StaffRequest) -> Result<Option<StaffRecord>, DealerError> {
     // Read an arbitrary wallet to get the store's epoch.
-    let (epoch, _) = state.store.wallet(&PlayerId::new(HOUSE).ok_or(DealerError::Busy)?).await?;
-    let Some(original) = state.staff_store()?.staff_records(StaffQuery::Request(request), 1).await?.pop() else {
+    let (epoch, _) = state.store.wallet(&WalletKey::parse(HOUSE).ok_or(DealerError::Busy)?).await?;
+    let Some(original) = state.store.parts().staff.staff_records(StaffQuery::Request(request), 1).await?.pop() else {
         return Ok(None);
     };
     if original.request.hash != request.hash {

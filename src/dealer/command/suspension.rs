@@ -16,7 +16,7 @@ const PAGE_SIZE: u32 = 100;
 impl Dealer {
     /// Finishes the pending suspensions of one player, or of all players. Returns whether there were any.
     pub(in crate::dealer) async fn finish_suspensions(&self, player: Option<&PlayerId>) -> Result<bool, DealerError> {
-        let Some(staff) = self.state.store.parts().staff else { return Ok(false) };
+        let staff = self.state.store.parts().staff;
         let all = staff.pending_suspensions(player).await?;
         let mut result = Ok(!all.is_empty());
         for pending in &all {

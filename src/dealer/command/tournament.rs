@@ -50,7 +50,7 @@ impl Dealer {
     pub(crate) async fn apply_outage_default(&self, settings: TableSettings) -> Result<TableSettings, DealerError> {
         let state = &*self.state;
         let Some(key) = settings.tournament_key() else { return Ok(settings) };
-        if settings.stops_in_outage() || state.store.parts().clocks.is_none() {
+        if settings.stops_in_outage() {
             return Ok(settings);
         }
 
@@ -81,7 +81,7 @@ impl Dealer {
         }
         result?;
 
-        Ok(self.state.clock_store()?.mark_clock_copied(key, version).await?)
+        Ok(self.state.store.parts().clocks.mark_clock_copied(key, version).await?)
     }
 
     /// Stops a clock's heartbeats, unless an open table has `stops_in_outage`.
@@ -105,10 +105,6 @@ impl Dealer {
         cached: Arc<CachedTable>,
     ) -> Result<Arc<CachedTable>, DealerError> {
         let Some(key) = cached.table.state().clock_key() else { return Ok(cached) };
-        if self.state.store.parts().clocks.is_none() {
-            return Ok(cached);
-        }
-
         if !cached.table.state().settings.stops_in_outage() && read_clock(&self.state, &key).await?.0.alive_at.is_some()
         {
             self.stop_unneeded_heartbeats(&key).await?;
@@ -124,7 +120,7 @@ async fn store_pause(state: &State, key: &TournamentKey, request: &StaffRequest)
         let new = if request.kind == StaffKind::Pause { current.pause(now) } else { current.resume(now) };
 
         // Write the clock even if it is unchanged. Otherwise the latest staff record could contradict the clock.
-        match state.clock_store()?.change_clock_as_staff(ClockChange { key, old, new }, request).await {
+        match state.store.parts().clocks.change_clock_as_staff(ClockChange { key, old, new }, request).await {
             Err(StoreError::Conflict) => {}
             stored => return stored,
         }

@@ -13,38 +13,38 @@ use crate::dealer::error::{DealerError, LimitKind};
 use crate::dealer::limits::{Quota, lock_with_timeout};
 use crate::dealer::state::State;
 use crate::dealer::view::WalletResponse;
-use crate::engine::{Chips, PlayerId};
-use crate::ledger::{Seq, Transfer, TransferKind};
+use crate::engine::Chips;
+use crate::ledger::{Seq, Transfer, TransferKind, WalletKey};
 use crate::record::{RequestHash, Tip, payment_hash};
 use crate::store::{Commit, Epoch, NewTransfer, StoreError, StoredWallet};
 use crate::telemetry;
 
 #[doc(hidden)]
 impl Dealer {
-    /// Deposits chips into the wallet whose key is `player`.
+    /// Deposits chips into a wallet.
     ///
     /// # Errors
     /// [`DealerError::ChipLimit`] if the wallet would hold too many chips.
     pub async fn deposit(
         &self,
-        player: PlayerId,
+        wallet: WalletKey,
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletResponse, DealerError> {
-        Ok(self.pay(&Transfer::for_wallet(&player, chips, TransferKind::Deposit), None, context).await?.wallet)
+        Ok(self.pay(&Transfer::for_wallet(&wallet, chips, TransferKind::Deposit), None, context).await?.wallet)
     }
 
-    /// Withdraws chips from the wallet whose key is `player`.
+    /// Withdraws chips from a wallet.
     ///
     /// # Errors
     /// [`DealerError::BalanceTooLow`] if the wallet has too few chips.
     pub async fn withdraw(
         &self,
-        player: PlayerId,
+        wallet: WalletKey,
         chips: Chips,
         context: &RequestContext,
     ) -> Result<WalletResponse, DealerError> {
-        Ok(self.pay(&Transfer::for_wallet(&player, chips, TransferKind::Withdrawal), None, context).await?.wallet)
+        Ok(self.pay(&Transfer::for_wallet(&wallet, chips, TransferKind::Withdrawal), None, context).await?.wallet)
     }
 
     /// Executes a deposit or a withdrawal, unless the wallet's `seq` differs from `expected_seq`.
@@ -137,7 +137,7 @@ async fn try_book_payment(
     };
     match commit.await {
         Ok(()) => {
-            let wallet = WalletResponse { player: wallet.player, balance, tip };
+            let wallet = WalletResponse { key: wallet.key, balance, tip };
             Ok(PaymentAttempt::Booked(Payment { wallet, record: Some(tip) }))
         }
         Err(StoreError::Conflict | StoreError::BalanceTooLow) => Ok(PaymentAttempt::Conflict),
@@ -152,7 +152,7 @@ async fn try_book_payment(
 /// Returns the payment that was already booked under this request ID, after confirming that it is durable.
 pub(super) async fn find_original_payment(
     state: &State,
-    wallet_key: &PlayerId,
+    wallet_key: &WalletKey,
     epoch: Epoch,
     context: &RequestContext,
     hash: RequestHash,
@@ -196,8 +196,8 @@ impl WalletLocks {
         WalletLocks(std::array::from_fn(|_| (Quota::new(LimitKind::Wallet, MAX_COMMANDS_PER_LOCK), Mutex::new(()))))
     }
 
-    pub(super) async fn lock(&self, player: &PlayerId) -> Result<WalletGuard<'_>, DealerError> {
-        let sum = player.as_str().bytes().fold(0_usize, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte.into()));
+    pub(super) async fn lock(&self, wallet: &WalletKey) -> Result<WalletGuard<'_>, DealerError> {
+        let sum = wallet.as_str().bytes().fold(0_usize, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte.into()));
         let (quota, mutex) = &self.0[sum % self.0.len()];
         let permit = quota.try_acquire()?;
         let guard = lock_with_timeout(mutex).await?;

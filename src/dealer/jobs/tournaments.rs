@@ -66,7 +66,7 @@ async fn record_heartbeat(state: &State) -> Result<(), StoreError> {
     let now = clocks.first().and_then(|stored| stored.read_at).unwrap_or_else(|| state.now());
     if clocks.iter().any(|stored| stored.clock.time_since_heartbeat(now) > MIN_HEARTBEAT_GAP) {
         state.admit_commit(None).await?;
-        state.clock_store()?.record_heartbeats(now).await?;
+        state.store.parts().clocks.record_heartbeats(now).await?;
         state.read_active_clocks().await?;
     }
     Ok(())

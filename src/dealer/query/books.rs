@@ -32,7 +32,7 @@ impl Dealer {
     pub(crate) async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, DealerError> {
         let _books_permit = self.state.permits.acquire_books().await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok(self.reports.store()?.books(currencies).await?)
+        Ok(self.reports.store().books(currencies).await?)
     }
 
     /// Returns the books of the room, or the statement of `player`. With `zone`, they have a row for each day.
@@ -77,7 +77,7 @@ impl Dealer {
     async fn snapshot_for_books(&self) -> Result<(Snapshot<'_>, ReadTime), DealerError> {
         let read_at = {
             let _permit = self.state.permits.acquire_report().await?;
-            ReadTime { now: self.state.now(), replayed: self.reports.store()?.last_replayed_commit().await? }
+            ReadTime { now: self.state.now(), replayed: self.reports.store().last_replayed_commit().await? }
         };
         Ok((self.current_report_snapshot().await?, read_at))
     }

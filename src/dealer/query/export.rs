@@ -13,7 +13,7 @@ use crate::dealer::view::guests;
 use crate::engine::{Currencies, Micros, Seat, SeatSet, Tournament, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::{ChainedRecord, HandRecord, Seq, Stream, TableRecord, Tip};
-use crate::store::{HandEnd, HandQuery, StoreError};
+use crate::store::{HandEnd, HandQuery};
 
 /// The number of hands read per page.
 const PAGE: usize = 20;
@@ -86,7 +86,7 @@ type ExportBatch = Vec<(HandEnd, Result<ExportedHand, DealerError>)>;
 /// Returns whether the error concerns only one hand's stored data, so that other hands may still be readable.
 const fn is_hand_corruption(error: &DealerError) -> bool {
     use DealerError::{Corrupt, DeckUnreadable, Store};
-    matches!(error, Corrupt(_) | DeckUnreadable { .. } | Store(StoreError::Corrupt(_)))
+    matches!(error, Corrupt(_) | DeckUnreadable { .. }) || matches!(error, Store(error) if error.is_damage())
 }
 
 impl Export {

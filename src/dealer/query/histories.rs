@@ -15,7 +15,7 @@ use crate::history::{GameEvent, KnownCards, replay_with_events};
 use crate::ledger::{HandId, PlayerResult, results};
 use crate::record::ChainedRecord;
 use crate::replay::PlayedHand;
-use crate::store::{HandQuery, StoreError};
+use crate::store::HandQuery;
 use crate::telemetry::LineClass;
 
 /// A hand with its full list of events.
@@ -150,7 +150,7 @@ impl Dealer {
         let store = &self.state.store;
         let mut all: Option<BTreeMap<_, _>> = match store.records_of(ids).await {
             // One damaged row fails the whole read, so fall back to reading each hand separately.
-            Err(StoreError::Corrupt(_)) => None,
+            Err(error) if error.is_damage() => None,
             records => Some(records?.into_iter().collect()),
         };
 
@@ -161,7 +161,7 @@ impl Dealer {
                 None => store.records_of(&[id]).await.map(|mut one| one.pop().map(|(_, records)| records)),
             };
             each.push(match records {
-                Err(damage @ StoreError::Corrupt(_)) => Err(damage.into()),
+                Err(damage) if damage.is_damage() => Err(damage.into()),
                 records => records?.ok_or_else(|| DealerError::Corrupt(format!("hand {id}: its records are missing"))),
             });
         }

@@ -137,7 +137,7 @@ impl Dealer {
                 if before.is_none() {
                     self.append_queued_leaves().await?;
                 }
-                let leaves = self.log().log_store()?.read_log_state().await?.leaves;
+                let leaves = self.log().log_store().read_log_state().await?.leaves;
                 return Ok(SearchRange { table: None, hand_number: None, cursors: 0..leaves });
             }
         };
@@ -151,7 +151,7 @@ impl Dealer {
 
     /// Appends all queued leaves to the log, so that an opening is listed as soon as it is committed.
     async fn append_queued_leaves(&self) -> Result<(), DealerError> {
-        let log = self.log().log_store()?;
+        let log = self.log().log_store();
         let (tries, pause) = APPEND_TRIES;
         for _ in 0..tries {
             if !log.read_log_state().await?.has_queued {
@@ -174,7 +174,7 @@ impl Dealer {
     }
 
     async fn scan_log_records(&self, indexes: Range<u64>) -> Result<Vec<ScannedRecord>, DealerError> {
-        let log = self.log().log_store()?;
+        let log = self.log().log_store();
         let mut indexed_tables = Vec::new();
         let mut subjects = Vec::new();
         for leaf in log.leaves(indexes).await? {

@@ -30,7 +30,7 @@ impl Dealer {
     ) -> Result<PaymentPage, DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
         let limit = if caller.is_some() { SEARCH_LIMIT } else { size };
-        let rows = self.wallet_lists()?.payments(query, after, limit).await?;
+        let rows = self.store().parts().wallet_lists.payments(query, after, limit).await?;
 
         let mut page = PaymentPage::default();
         for (examined, row) in (1..).zip(rows) {

@@ -157,7 +157,7 @@ impl Dealer {
     /// On a standby, waits until the reports cover its present log, and returns that size. Only the primary's dealers
     /// can update them, so in a busy room they would otherwise always have pending entries.
     async fn wait_for_reports_of_primary(&self) -> Result<Option<u64>, DealerError> {
-        let store = self.reports.store()?;
+        let store = self.reports.store();
         let wanted = {
             let _permit = self.state.permits.acquire_report().await?;
             if store.last_replayed_commit().await?.is_none() {
@@ -185,7 +185,7 @@ impl Dealer {
         let snapshot = self.reports.take_snapshot(Some(page.coverage.entries)).await?;
         snapshot.rewind(page.coverage).ok_or_else(|| {
             let expected = "no token: the reports were discarded after it was issued, so start from the first page";
-            DealerError::Invalid(InvalidFields { fields: vec![("page_token".to_owned(), expected.to_owned())] })
+            DealerError::Invalid(InvalidFields::one("page_token", expected))
         })
     }
 }

@@ -51,7 +51,7 @@ impl Dealer {
             return Ok(actual);
         }
         let expected = "the currency of the table, or nothing".to_owned();
-        Err(DealerError::Invalid(InvalidFields { fields: vec![("currency".to_owned(), expected)] }))
+        Err(DealerError::Invalid(InvalidFields::one("currency", expected)))
     }
 
     async fn player_names(
@@ -61,7 +61,7 @@ impl Dealer {
     ) -> Result<BTreeMap<String, String>, DealerError> {
         let mut names = BTreeMap::new();
         for players in players.chunks(NAMES_PER_READ) {
-            let store = self.reports.store()?;
+            let store = self.reports.store();
             for bytes in store.seat_taken_records(selection, players).await? {
                 match TableRecord::decode(&bytes).map(|record| record.event) {
                     Ok(TableEvent::SeatTaken { player, name: Some(name), .. }) => {

@@ -15,7 +15,7 @@ impl Dealer {
     ) -> Result<(Vec<StaffRecord>, Option<i64>), DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
         let mut records =
-            self.state.staff_store()?.staff_records(StaffQuery::Before { number, subject }, limit + 1).await?;
+            self.state.store.parts().staff.staff_records(StaffQuery::Before { number, subject }, limit + 1).await?;
         let next = records.get(limit as usize).map(|first| first.number + 1);
         records.truncate(limit as usize);
         Ok((records, next))
@@ -36,7 +36,7 @@ impl Dealer {
     pub(crate) async fn revocations(&self, mut from: i64) -> Result<Vec<StaffRecord>, DealerError> {
         const PAGE: u32 = 2_000;
         let mut all = Vec::new();
-        let Some(staff) = self.state.store.parts().staff else { return Ok(all) };
+        let staff = self.state.store.parts().staff;
         loop {
             let page = staff.staff_records(StaffQuery::Revocations(from), PAGE).await?;
             let last = page.get(PAGE as usize - 1).map(|last| last.number);

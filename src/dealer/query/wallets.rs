@@ -3,12 +3,12 @@
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::view::WalletResponse;
-use crate::engine::{Currency, PlayerId};
-use crate::ledger::{Seq, TableId};
+use crate::engine::Currency;
+use crate::ledger::{Seq, TableId, WalletKey};
 use crate::record::{PLATFORM, Tip};
 use crate::store::{
-    PlayerTransferQuery, RequestKey, StoreError, StoredTransfer, TransferCursor, TransferQuery, TransferScope,
-    WalletFilter, WalletLists,
+    PlayerTransferQuery, RequestKey, StoredTransfer, TransferCursor, TransferQuery, TransferScope, WalletFilter,
+    WalletLists,
 };
 
 #[doc(hidden)]
@@ -17,21 +17,21 @@ impl Dealer {
     ///
     /// # Errors
     /// If the store fails.
-    pub async fn wallet(&self, player: &PlayerId) -> Result<WalletResponse, DealerError> {
+    pub async fn wallet(&self, wallet: &WalletKey) -> Result<WalletResponse, DealerError> {
         let _permit = self.state.permits.acquire_read().await?;
-        Ok(self.state.store.wallet(player).await?.1.into())
+        Ok(self.state.store.wallet(wallet).await?.1.into())
     }
 
     /// Returns a page of wallets, and the key after which the next page begins.
     pub(crate) async fn wallets(
         &self,
         filter: &WalletFilter,
-        after: Option<&PlayerId>,
+        after: Option<&WalletKey>,
         limit: u32,
-    ) -> Result<(Vec<WalletResponse>, Option<PlayerId>), DealerError> {
+    ) -> Result<(Vec<WalletResponse>, Option<WalletKey>), DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
-        let wallets = self.wallet_lists()?.list_wallets(filter, after, limit).await?;
-        let next = last_of_full_page(&wallets, limit).map(|last| last.player.clone());
+        let wallets = self.store().parts().wallet_lists.list_wallets(filter, after, limit).await?;
+        let next = last_of_full_page(&wallets, limit).map(|last| last.key.clone());
         Ok((wallets.into_iter().map(WalletResponse::from).collect(), next))
     }
 
@@ -51,7 +51,7 @@ impl Dealer {
     }
 
     /// Returns the transfer that a payment has booked at `record` of a wallet.
-    pub(crate) async fn booked_transfer(&self, wallet: &PlayerId, record: Tip) -> Result<StoredTransfer, DealerError> {
+    pub(crate) async fn booked_transfer(&self, wallet: &WalletKey, record: Tip) -> Result<StoredTransfer, DealerError> {
         let _permit = self.state.permits.acquire_read().await?;
         let query = TransferQuery::all(TransferScope::wallet(wallet.clone()));
         let row = self.state.store.transfers(&query, Some(Seq(record.seq.0.saturating_sub(1))), 1).await?.pop();
@@ -62,7 +62,7 @@ impl Dealer {
     /// Finds a deposit or withdrawal by its request ID.
     pub(crate) async fn find_payment(
         &self,
-        wallet: &PlayerId,
+        wallet: &WalletKey,
         id: &str,
     ) -> Result<Option<StoredTransfer>, DealerError> {
         let key = RequestKey { actor: PLATFORM.to_owned(), id: id.to_owned() };
@@ -82,7 +82,7 @@ impl Dealer {
         limit: u32,
     ) -> Result<(Vec<StoredTransfer>, Option<TransferCursor>), DealerError> {
         let _permit = self.state.permits.acquire_list().await?;
-        let transfers = self.wallet_lists()?.player_transfers(query, after, limit).await?;
+        let transfers = self.store().parts().wallet_lists.player_transfers(query, after, limit).await?;
         let next = last_of_full_page(&transfers, limit).map(TransferCursor::from_transfer);
         Ok((transfers, next))
     }
@@ -92,11 +92,6 @@ impl Dealer {
     pub(crate) async fn currency_of_transfers(&self, table: TableId) -> Result<Option<Currency>, DealerError> {
         let mut first = self.transfers(&TransferQuery::all(TransferScope::Table(table)), None, 1).await?;
         Ok(first.transfers.pop().map(|first| first.transfer.currency))
-    }
-
-    pub(super) fn wallet_lists(&self) -> Result<&dyn WalletLists, StoreError> {
-        let lists = self.state.store.parts().wallet_lists;
-        lists.ok_or_else(|| StoreError::Unusable("the store cannot list wallets".to_owned()))
     }
 }
 

@@ -32,15 +32,8 @@ impl ActiveClocks {
 }
 
 impl State {
-    pub fn clock_store(&self) -> Result<&dyn ClockStore, StoreError> {
-        self.store
-            .parts()
-            .clocks
-            .ok_or_else(|| StoreError::Unusable("this store does not support tournament clocks".into()))
-    }
-
     pub async fn read_active_clocks(&self) -> Result<(), StoreError> {
-        let Some(store) = self.store.parts().clocks else { return Ok(()) };
+        let store = self.store.parts().clocks;
         let active = store.clocks(None).await?.into_iter().map(|stored| (stored.key.clone(), stored)).collect();
         *self.clocks.0.lock() = active;
         Ok(())

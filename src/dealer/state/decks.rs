@@ -99,7 +99,10 @@ impl State {
         let number = hand.number();
         let Some(stored) = self.store.deck(id).await? else {
             return Err(match months::require_partition_for_hand(&*self.store, id).await {
-                Err(StoreError::Corrupt(why)) => deck_unreadable_error(number, &why),
+                Err(StoreError::MissingMonth(month)) => {
+                    let why = StoreError::describe_missing_month(&month);
+                    DealerError::DeckUnreadable { hand: number, why, missing_month: Some(month) }
+                }
                 _ => deck_unreadable_error(number, "it is not in the database"),
             });
         };
@@ -120,5 +123,5 @@ impl State {
 }
 
 fn deck_unreadable_error(hand: u64, why: &str) -> DealerError {
-    DealerError::DeckUnreadable { hand, why: why.to_owned() }
+    DealerError::DeckUnreadable { hand, why: why.to_owned(), missing_month: None }
 }

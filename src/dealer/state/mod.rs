@@ -93,16 +93,9 @@ impl State {
         guard.admit_commit(epoch).await
     }
 
-    pub fn staff_store(&self) -> Result<&dyn StaffStore, StoreError> {
-        self.store
-            .parts()
-            .staff
-            .ok_or_else(|| StoreError::Unusable("this store does not support staff records".to_owned()))
-    }
-
     /// Returns the newest record of each of a player's open cases, newest first.
     pub async fn read_open_cases(&self, player: &str) -> Result<Vec<StaffRecord>, StoreError> {
-        let mut cases = self.staff_store()?.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
+        let mut cases = self.store.parts().staff.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
         cases.retain(|case| case.request.kind.is_suspension());
         Ok(cases)
     }

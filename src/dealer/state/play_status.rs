@@ -62,7 +62,7 @@ impl CachedPlayStatus {
 impl State {
     /// Reads the status from the store, and caches it. `now` must not be later than this call.
     pub async fn read_play_status(&self, now: Micros) -> Result<PlayStatus, StoreError> {
-        let Some(staff) = self.store.parts().staff else { return Ok(PlayStatus::NeverStopped) };
+        let staff = self.store.parts().staff;
         let number = self.play.reads_begun.fetch_add(1, Ordering::Relaxed);
 
         let reads = CallReads::default();

@@ -76,7 +76,7 @@ fn check_no_cut(table: &Table) -> Result<(), DealerError> {
 }
 
 fn invalid_field_error(field: &str, expected: String) -> DealerError {
-    DealerError::Invalid(InvalidFields { fields: vec![(field.to_owned(), expected)] })
+    DealerError::Invalid(InvalidFields::one(field, expected))
 }
 
 #[cfg(test)]

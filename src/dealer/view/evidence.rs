@@ -45,7 +45,7 @@ impl HandEvidence {
         if hand.is_open() {
             // An open hand should not be in the log. If it is, reload the hand before reporting a mismatch, because it
             // may have just ended.
-            let is_logged = !log.log_store()?.find_leaves(&subject).await?.is_empty();
+            let is_logged = !log.log_store().find_leaves(&subject).await?.is_empty();
             if is_logged && state.load_hand(id).await?.as_borrowed().is_open() {
                 return Err(LogError::Differs(subject).into());
             }

@@ -3,11 +3,11 @@
 use crate::dealer::state::{BorrowedHand, CachedTable, State};
 use crate::dealer::turn::TurnClock;
 use crate::engine::{
-    Chips, CurrentLevel, Deck, Hand, PerSeat, PlayerId, Pledge, Positions, RecordedDeck, Seat, TableEvent, TableState,
-    View, Viewer,
+    Chips, CurrentLevel, Deck, Hand, PerSeat, Pledge, Positions, RecordedDeck, Seat, TableEvent, TableState, View,
+    Viewer,
 };
 use crate::fairness::DeckSecret;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::{Hash, Micros, Tip};
 use crate::store::StoredWallet;
 
@@ -159,8 +159,8 @@ impl TableResponse {
 /// A wallet and its balance.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WalletResponse {
-    /// The wallet's key. For the default currency, this is the player ID.
-    pub player: PlayerId,
+    /// The wallet's key.
+    pub key: WalletKey,
     /// The balance, in chips.
     pub balance: i64,
     /// The wallet's last record.
@@ -168,7 +168,7 @@ pub struct WalletResponse {
 }
 
 impl From<StoredWallet> for WalletResponse {
-    fn from(StoredWallet { player, balance, tip, .. }: StoredWallet) -> WalletResponse {
-        WalletResponse { player, balance, tip }
+    fn from(StoredWallet { key, balance, tip, .. }: StoredWallet) -> WalletResponse {
+        WalletResponse { key, balance, tip }
     }
 }

@@ -1,13 +1,11 @@
 //! The rules of a betting round (R12 to R22): the price to call, full raises, the cap, and the legal actions with their
 //! amounts.
 
-use std::fmt;
-
 use super::event::{Action, Street};
 use super::{Due, Hand};
 use crate::engine::rules::HeadsUpCap;
 use crate::engine::values::chips::Chips;
-use crate::engine::values::seat::{PerSeat, Seat, SeatSet};
+use crate::engine::values::seat::{Seat, SeatSet};
 
 /// A legal action and its amount. In fixed limit, each action has exactly one valid amount.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -21,35 +19,11 @@ pub struct Offer {
 }
 
 /// The legal actions of the player to act. Empty if it is nobody's turn.
-#[derive(Clone, Copy, Eq, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Legal {
     /// The seat whose turn it is, if any.
     pub seat: Option<Seat>,
     offers: [Option<Offer>; 3],
-    /// Set only in a view, and neither compared nor printed.
-    pub(in crate::engine) view_details: ViewDetails,
-}
-
-/// The private part of a view. `src/engine/view/details.rs` explains why [`Legal`] holds it. Keep it small,
-/// because errors contain a `Legal` too.
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::engine) struct ViewDetails {
-    pub last_actions: PerSeat<Option<Action>>,
-    pub missed_turns: SeatSet,
-    pub have_terms_changed: bool,
-}
-
-impl PartialEq for Legal {
-    fn eq(&self, other: &Legal) -> bool {
-        self.seat == other.seat && self.offers == other.offers
-    }
-}
-
-impl fmt::Debug for Legal {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Legal { seat, offers, view_details: _ } = self;
-        formatter.debug_struct("Legal").field("seat", seat).field("offers", offers).finish()
-    }
 }
 
 impl Legal {

@@ -106,14 +106,17 @@ impl Table {
             TableCommand::PledgeCut { player, pledge } => self.decide_pledge(seat_of(player)?, pledge)?,
             // Produce an event even if there is no rake, so that a late retry cannot collect rake from later hands.
             TableCommand::CollectRake => TableEvent::RakeCollected { chips: self.chips.rake },
-            TableCommand::OpenDeck { hand, auditor, reason }
-            | TableCommand::OpenDeckQuietly { hand, auditor, reason } => {
+            TableCommand::OpenDeck { hand, auditor, reason, quiet } => {
                 self.check_hand_exists(*hand)?;
                 if *hand == self.hands && self.hand.is_open() {
                     return Err(Rejection::HandOpen { hand: *hand });
                 }
-                let quiet = matches!(command, TableCommand::OpenDeckQuietly { .. });
-                TableEvent::DeckOpened { hand: *hand, auditor: Arc::clone(auditor), reason: Arc::clone(reason), quiet }
+                TableEvent::DeckOpened {
+                    hand: *hand,
+                    auditor: Arc::clone(auditor),
+                    reason: Arc::clone(reason),
+                    quiet: *quiet,
+                }
             }
             TableCommand::Close => return self.decide_close(),
             TableCommand::CloseAfterHand => {

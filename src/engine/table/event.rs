@@ -83,18 +83,11 @@ pub enum TableCommand {
         auditor: Arc<str>,
         /// The reason for opening the deck.
         reason: Arc<str>,
+        /// Whether the table's watchers are not notified.
+        quiet: bool,
     },
     /// Close the table to new hands and players.
     Close,
-    /// Like [`TableCommand::OpenDeck`], but without notifying the table's watchers.
-    OpenDeckQuietly {
-        /// The number of the hand.
-        hand: u64,
-        /// The name of the auditor who sees the deck, as given by the platform.
-        auditor: Arc<str>,
-        /// The reason for opening the deck.
-        reason: Arc<str>,
-    },
     /// Like [`TableCommand::TakeSeat`], but with a display name.
     TakeSeatAs {
         /// The seat to take, or `None` for the lowest free seat.

@@ -1,12 +1,13 @@
 //! Builds the view of a hand for one viewer (promise 3 in `docs/guarantees.md`). Cards that the viewer may not see are
 //! left out, so code that handles the view cannot leak them.
 
-mod details;
 pub(super) mod viewer;
 
-use super::hand::betting::{Legal, ViewDetails};
+use super::hand::betting::Legal;
+use super::hand::event::Action;
 use super::hand::event::{Award, Street};
 use super::hand::opening::DealtIn;
+use super::hand::opening::Settings;
 use super::hand::player::{Player, ShowdownStatus};
 use super::hand::{Due, Hand, Outcome};
 use super::pots::Pot;
@@ -46,6 +47,7 @@ pub enum Standing {
 
 /// One player's state in a hand, as a viewer sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct SeatView {
     /// The player's seat.
     pub seat: Seat,
@@ -74,10 +76,15 @@ pub struct SeatView {
     pub showing: ShowdownStatus,
     /// A description of the player's best low hand, once the viewer can see at least five of their cards (R33).
     pub best_hand: Option<String>,
+    /// The player's last action in the betting round that is in progress.
+    pub last_action: Option<Action>,
+    /// Whether the hand is open, and the player has missed enough consecutive turns to count as absent (R38).
+    pub(crate) has_missed_turns: bool,
 }
 
 /// The parts of a hand that one viewer may see.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct View {
     /// The hand's number at its table.
     pub number: u64,
@@ -109,6 +116,8 @@ pub struct View {
     pub confidential: bool,
     /// The awards, starting with the last side pot. Empty until the hand is played out, and in a voided hand.
     pub awards: Vec<Award>,
+    /// The result of [`View::compare_terms`].
+    pub(crate) have_terms_changed: bool,
 }
 
 impl View {
@@ -133,6 +142,8 @@ impl View {
                 stack: stack(seat, player),
                 wager: player.wager,
                 put_in: player.put_in,
+                last_action: player.last_action.filter(|_| matches!(hand.due(), Due::Bet(_))),
+                has_missed_turns: hand.is_open() && hand.has_missed_turns(seat),
                 standing: player_standing(player),
                 down_count: player.down().count(),
                 showing: player.showing(),
@@ -145,9 +156,6 @@ impl View {
         let dealt_in = hand.opening().dealt_in.iter();
         let mut seats = Vec::with_capacity(dealt_in.len());
         seats.extend(dealt_in.filter_map(|dealt| Some(seat_view(dealt, hand.player(dealt.seat)?))));
-
-        let mut legal = hand.legal();
-        legal.view_details = ViewDetails::of(hand);
 
         let is_secret = |seat: &SeatView| {
             !seat.down.is_empty() && hand.sight(&Viewer::Public, seat.seat) == CardVisibility::Nothing
@@ -164,12 +172,19 @@ impl View {
             common: hand.common(),
             pots: hand.pots(),
             total_pot: hand.total_pot(),
-            legal,
+            legal: hand.legal(),
+            have_terms_changed: false,
             shown_order: hand.shown().collect(),
             deck_root: hand.opening().bond.root,
             // A voided hand pays nothing, even if pots were awarded before it was voided (R39).
             awards: if voided { Vec::new() } else { hand.awards().to_vec() },
         }
+    }
+
+    /// Records whether `hand` is open, and has a different rake, rules, clock or delay than the `next` hand.
+    pub(crate) fn compare_terms(&mut self, hand: &Hand, next: &Settings) {
+        let terms = |settings: &Settings| (settings.rules, settings.clock, settings.spectator_delay_ms);
+        self.have_terms_changed = hand.is_open() && terms(&hand.opening().settings) != terms(next);
     }
 
     /// Describes the result, main pot first, for example `Seat 1 wins 80 with 7-4-3-2-A (seven-four low).` Returns an

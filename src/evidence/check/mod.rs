@@ -118,7 +118,7 @@ pub fn verdict_name(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
 
 /// Like [`verdict_name`], but also returns the names of the warnings.
 pub fn verdict_with_warnings(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
-    let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes) else { return ("UNREADABLE", Vec::new()) };
+    let Ok(AnyFile::Evidence(file)) = AnyFile::read(&bytes) else { return ("UNREADABLE", Vec::new()) };
     match file.verify_hand(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => ("UNREADABLE", Vec::new()),
         Err(failure) => (failure.name(), Vec::new()),

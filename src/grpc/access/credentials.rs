@@ -31,6 +31,7 @@ impl NotAuthenticated {
             Self::Token(TokenError::Unverified(TokenRejection::Unreadable)) => Some("TOKEN_UNREADABLE"),
             Self::Token(TokenError::Unverified(TokenRejection::WrongSignature)) => Some("WRONG_SIGNATURE"),
             Self::Revoked(Revoked::Dated) => Some("TOKEN_REVOKED"),
+            Self::NoKeys => Some("TOKENS_NOT_ACCEPTED"),
             _ => None,
         }
     }

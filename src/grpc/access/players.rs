@@ -87,7 +87,7 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     if let Some(what) = message.platform_only_action()
         && requester.rights() == Rights::TableManager
     {
-        return Err(DealerError::PlatformOnly(what).into());
+        return Err(DealerError::platform_only(what).into());
     }
     Ok((requester, message))
 }

@@ -2,6 +2,7 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::parse_table_id;
+use crate::audit::AuditWarning;
 use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, Scope, WarningKind, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::pb;
@@ -93,9 +94,9 @@ impl From<WarningKind> for pb::WarningCode {
     }
 }
 
-/// Returns the code of each warning that the report lists.
-pub fn audit_warning_codes(report: &Report) -> Vec<i32> {
-    report.warning_kinds.iter().map(|&kind| pb::WarningCode::from(kind).into()).collect()
+/// Returns the texts and the codes of these warnings.
+pub fn audit_warnings(warnings: &[AuditWarning]) -> (Vec<String>, Vec<i32>) {
+    warnings.iter().map(|warning| (warning.text.clone(), i32::from(pb::WarningCode::from(warning.kind)))).unzip()
 }
 
 /// Returns the number of warnings for every code. The list includes zeros, so that a caller can tell that there is no

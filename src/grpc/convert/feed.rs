@@ -180,9 +180,9 @@ fn unreadable_entry(subject: Option<Subject>, fault: Fault) -> pb::UnreadableEnt
         Some(Subject::Table { table, seq }) => {
             pb::UnreadableEntry { table_id: table.to_string(), number: saturating_i32(seq.0), ..entry }
         }
-        Some(Subject::Wallet { player, seq }) => {
-            let player_id = player.owner().to_string();
-            let currency = player.currency().to_string();
+        Some(Subject::Wallet { key, seq }) => {
+            let player_id = key.owner().to_string();
+            let currency = key.currency().to_string();
             pb::UnreadableEntry { player_id, currency, number: saturating_i32(seq.0), ..entry }
         }
         None => entry,

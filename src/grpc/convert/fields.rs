@@ -4,7 +4,7 @@ pub(crate) use crate::dealer::InvalidFields as BadRequest;
 
 /// Returns the error for one invalid field, given its path in the request and a description of the expected value.
 pub(super) fn invalid_field(field: &str, expected: impl Into<String>) -> BadRequest {
-    BadRequest { fields: vec![(field.to_owned(), expected.into())] }
+    BadRequest::one(field, expected)
 }
 
 /// A tuple of field validation results that can be combined into one result.

@@ -111,7 +111,7 @@ fn hand_player(answer: &HandResponse, seat: &SeatView) -> pb::HandPlayer {
         status: player_status(seat).into(),
         stack: chips_to_i64(seat.stack),
         bet: chips_to_i64(seat.wager),
-        last_action: answer.view.last_action(seat.seat).map(Coded::code),
+        last_action: seat.last_action.map(Coded::code),
         cards: cards_in_deal_order(seat),
         best_hand: seat.best_hand.clone().unwrap_or_default(),
         low_cards: low_cards(seat, answer.view.common),

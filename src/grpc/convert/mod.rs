@@ -7,7 +7,6 @@ pub(super) mod balances;
 pub(super) mod books;
 mod clock;
 mod event;
-pub(super) mod expected;
 mod export;
 mod feed;
 mod fields;
@@ -31,7 +30,7 @@ mod tournament;
 mod update;
 mod wallets;
 
-pub(crate) use audit::{audit_findings, audit_summary, audit_warning_codes, audit_warning_counts};
+pub(crate) use audit::{audit_findings, audit_summary, audit_warning_counts, audit_warnings};
 pub(super) use audit::{currency_totals, parse_audit_request, progress_response};
 pub(crate) use event::actor_to_proto;
 pub(super) use event::event_to_proto;

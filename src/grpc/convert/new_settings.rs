@@ -1,8 +1,7 @@
 //! Rejects settings that would cost players chips. A stored table may have such settings, so these checks apply only to
 //! what a request changes, and never to a retry.
 
-use super::expected;
-use super::fields::{BadRequest, ValidateAll, invalid_field};
+use super::fields::{BadRequest, ValidateAll};
 use crate::engine::{Chips, TableSettings};
 
 pub fn check_new_table(settings: &TableSettings) -> Result<(), BadRequest> {
@@ -34,13 +33,16 @@ fn check_rake_caps(settings: &TableSettings) -> Result<(), BadRequest> {
         entries.push(format!(r#"{{"player_count": {players}, "max_rake": {latest}}}"#));
     }
 
-    let (rule, seats, entries) = (expected::RAKE_CAPS_INCOMPLETE, settings.seat_count, entries.join(", "));
-    Err(invalid_field("settings.rake.caps", format!("{rule} from 2 to {seats}, such as [{entries}]")))
+    let (seats, entries) = (settings.seat_count, entries.join(", "));
+    let expected = format!("a cap for every number of players from 2 to {seats}, such as [{entries}]");
+    Err(BadRequest::with_reason("settings.rake.caps", "RAKE_CAPS_INCOMPLETE", expected))
 }
 
 fn check_self_service(settings: &TableSettings) -> Result<(), BadRequest> {
     if is_self_service_without_clock(settings) {
-        return Err(invalid_field("settings.time_to_act", expected::SELF_SERVICE_CLOCK));
+        let expected = "a duration, such as 30s, at a table with self_service: otherwise one absent player holds the \
+                        others' chips";
+        return Err(BadRequest::with_reason("settings.time_to_act", "SELF_SERVICE_CLOCK", expected));
     }
     Ok(())
 }

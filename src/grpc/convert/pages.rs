@@ -4,7 +4,7 @@ use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{parse_chips, parse_currency, parse_player_id, parse_table_id};
 use crate::dealer::LobbyCursor;
 use crate::engine::{Currencies, Micros};
-use crate::ledger::{Seq, TableId};
+use crate::ledger::{Seq, TableId, WalletKey};
 use crate::pb;
 use crate::store::{LobbyFilter, TransferQuery, TransferScope};
 
@@ -66,7 +66,7 @@ pub fn parse_transfer_query(request: &pb::ListTransfersRequest) -> Result<Transf
     )
         .all()?;
     let of = match (player, table) {
-        (Some(player), table) => TransferScope::Wallet { player, table },
+        (Some(player), table) => TransferScope::Wallet { key: WalletKey::in_default_currency(&player), table },
         (None, Some(table)) => TransferScope::Table(table),
         (None, None) => return Err(invalid_field("player_id", "a player ID, unless table_id is set")),
     };
@@ -74,9 +74,7 @@ pub fn parse_transfer_query(request: &pb::ListTransfersRequest) -> Result<Transf
 }
 
 pub(super) fn parse_timestamp(field: &str, time: &prost_types::Timestamp) -> Result<Micros, BadRequest> {
-    let nanos = u32::try_from(time.nanos).ok().filter(|nanos| *nanos < 1_000_000_000);
-    let micros = nanos.and_then(|nanos| time.seconds.checked_mul(1_000_000)?.checked_add(i64::from(nanos / 1000)));
-    micros.map(Micros).ok_or_else(|| invalid_field(field, "a valid timestamp"))
+    pb::read_timestamp(*time).ok_or_else(|| invalid_field(field, "a valid timestamp"))
 }
 
 /// Decodes a lobby page token into the sort key after which the page starts.

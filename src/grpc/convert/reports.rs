@@ -90,7 +90,11 @@ pub fn parse_player_pair(request: &pb::GetPairReportRequest) -> Result<[PlayerId
         parse_player_id("other_player_id", &request.other_player_id),
     )
         .all()?;
-    if one == other { Err(invalid_field("other_player_id", super::expected::SAME_PLAYER)) } else { Ok([one, other]) }
+    if one == other {
+        Err(BadRequest::with_reason("other_player_id", "SAME_PLAYER", "another player than player_id"))
+    } else {
+        Ok([one, other])
+    }
 }
 
 pub fn parse_table_filter(request: &pb::ListResultsRequest) -> Result<Option<TableId>, BadRequest> {

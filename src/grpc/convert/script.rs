@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::fields::{BadRequest, invalid_field};
+use crate::dealer::InvalidField;
 use crate::dealer::Script;
 use crate::engine::{Card, Deck, Seat};
 use crate::pb;
@@ -68,14 +69,14 @@ struct ScriptParser {
     /// The path of the request field in which each card appears.
     fields: BTreeMap<Card, String>,
     /// The path of each invalid field, with a description of the expected value.
-    errors: Vec<(String, String)>,
+    errors: Vec<InvalidField>,
 }
 
 impl ScriptParser {
     fn parse_seat(&mut self, path: &str, given: &pb::ScriptedSeat) {
         if !(3..=MAX_CARDS).contains(&given.cards.len()) {
             let expected = format!("3 to 7 cards, with \"??\" for any card, not {}", given.cards.len());
-            self.errors.push((format!("{path}.cards"), expected));
+            self.errors.push(InvalidField::new(format!("{path}.cards"), expected));
         }
         let texts = given.cards.iter().take(MAX_CARDS).enumerate();
         let cards = texts.map(|(index, text)| self.parse_card(format!("{path}.cards[{index}]"), text)).collect();
@@ -85,7 +86,7 @@ impl ScriptParser {
             }
             None => Some(format!("a seat from 1 to 8, not {}", given.seat)),
         };
-        self.errors.extend(expected.map(|expected| (format!("{path}.seat"), expected)));
+        self.errors.extend(expected.map(|expected| InvalidField::new(format!("{path}.seat"), expected)));
     }
 
     /// Parses a card. Returns `None` for `??`. For an invalid or duplicate card, records an error and returns `None`.
@@ -98,12 +99,12 @@ impl ScriptParser {
             let quoted: String = text.chars().take(MAX_QUOTED).collect();
             let more = if quoted == text { "" } else { "..." };
             let expected = "a rank (A23456789TJQK) and a suit (cdhs) as in \"Td\", or \"??\"";
-            self.errors.push((field, format!("{expected}, not {quoted:?}{more}")));
+            self.errors.push(InvalidField::new(field, format!("{expected}, not {quoted:?}{more}")));
             return None;
         };
 
         if let Some(first) = self.fields.get(&card) {
-            self.errors.push((field, format!("each card once, but {card} is also in {first}")));
+            self.errors.push(InvalidField::new(field, format!("each card once, but {card} is also in {first}")));
             return None;
         }
         self.fields.insert(card, field);
@@ -116,7 +117,7 @@ impl ScriptParser {
         if count > MAX_ERRORS {
             errors.truncate(MAX_ERRORS);
             let expected = format!("valid seats and cards: these are the first {MAX_ERRORS} of {count} errors");
-            errors.push(("seats".to_owned(), expected));
+            errors.push(InvalidField::new("seats".to_owned(), expected));
         }
         if count == 0 { Ok(hands) } else { Err(BadRequest { fields: errors }) }
     }

@@ -257,7 +257,7 @@ fn parse_enum<T: Coded>(field: &str, code: i32, preset: Option<T>) -> Result<T, 
     let value = if code == 0 { preset } else { T::of_code(code) };
     value.ok_or_else(|| {
         let known = list_rule_values(field).unwrap_or_default();
-        invalid_field(field, format!("{}: {known}", super::expected::UNKNOWN_VALUE))
+        BadRequest::with_reason(field, "UNKNOWN_VALUE", format!("a value that this version knows: {known}"))
     })
 }
 

@@ -6,8 +6,9 @@ use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::{self, parse_text};
 use super::pages::{decode_token, encode_token, parse_optional};
 use super::tables::timestamp;
-use crate::engine::{Chips, PlayerId};
+use crate::engine::Chips;
 use crate::identity::NAME_MAX;
+use crate::ledger::WalletKey;
 use crate::pb::{self, StaffRecordKind as Kind};
 use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord};
 
@@ -28,14 +29,14 @@ pub fn parse_case_id(id: &str) -> Result<&str, BadRequest> {
 }
 
 /// Returns the key of a seizure's wallet, and the chips to take from it.
-pub fn parse_seized_chips(request: &pb::SeizeChipsRequest) -> Result<(PlayerId, Chips), BadRequest> {
+pub fn parse_seized_chips(request: &pb::SeizeChipsRequest) -> Result<(WalletKey, Chips), BadRequest> {
     let (player, chips, currency) = (
         ids::parse_real_player_id(&request.player_id),
         ids::parse_chips("amount", request.amount, 1),
         ids::parse_currency("currency", &request.currency),
     )
         .all()?;
-    Ok((player.wallet_key(&currency), chips))
+    Ok((WalletKey::new(&player, &currency), chips))
 }
 
 pub fn parse_caller_name(name: &str) -> Result<Arc<str>, BadRequest> {

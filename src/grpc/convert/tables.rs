@@ -2,7 +2,7 @@
 
 use super::hand::hand_to_proto;
 use crate::dealer::{DealerError, TableResponse, WalletResponse};
-use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament, View};
+use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament};
 use crate::ledger::{Seq, TableId, TransferKind};
 use crate::pb;
 pub(super) use crate::pb::timestamp;
@@ -41,7 +41,8 @@ pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
     let state = &answer.state;
     let occupants = state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)));
     let view = answer.hand.as_ref().map(|hand| &hand.view);
-    let has_missed_turns = |seat| view.is_some_and(|view| view.has_missed_turns(seat));
+    let has_missed_turns =
+        |seat| view.is_some_and(|view| view.seats.iter().any(|dealt| dealt.seat == seat && dealt.has_missed_turns));
 
     let players = occupants.map(|(seat, occupant)| pb::TablePlayer {
         seat: seat_number(seat),
@@ -69,7 +70,7 @@ pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
         seq: saturating_i32(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
         play_stopped,
-        terms_changed: view.is_some_and(View::have_terms_changed),
+        terms_changed: view.is_some_and(|view| view.have_terms_changed),
         create_time: Some(timestamp(state.created_at)),
         level: level.map(|(tournament, now)| current_level(tournament, now)),
         closing: state.closing,
@@ -105,8 +106,8 @@ pub fn table_summary((table, state): &(TableId, TableState), now: Micros) -> pb:
 
 pub fn wallet_to_proto(wallet: &WalletResponse) -> pb::Wallet {
     pb::Wallet {
-        player_id: wallet.player.owner().to_string(),
-        currency: wallet.player.currency().to_string(),
+        player_id: wallet.key.owner().to_string(),
+        currency: wallet.key.currency().to_string(),
         balance: wallet.balance,
         seq: saturating_i32(wallet.tip.seq.0),
         record_hash: wallet.tip.hash.0.to_vec(),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::settings::{parse_duration, parse_stakes};
+use crate::dealer::InvalidField;
 use crate::engine::{Level, Micros, Preset, Stakes, Stops, Tournament, TournamentError};
 use crate::pb;
 
@@ -30,27 +31,32 @@ pub(super) fn parse_stakes_and_schedule(
 }
 
 pub(super) fn stakes_not_allowed_error() -> BadRequest {
-    invalid_field("settings.stakes", super::expected::TOURNAMENT_STAKES)
+    let expected = "no value at a tournament table: its stakes are those of tournament.levels";
+    BadRequest::with_reason("settings.stakes", "TOURNAMENT_STAKES", expected)
 }
 
 fn check_tournament_settings(given: &pb::TableSettings) -> Result<(), BadRequest> {
     let is_set = |time: Option<prost_types::Duration>| time.is_some_and(|time| (time.seconds, time.nanos) != (0, 0));
-    let must_be_unset = "no value at a tournament table";
+    let invalid = |field, expected| InvalidField::new(format!("settings.{field}"), expected);
+    let must_be_unset = |field| invalid(field, "no value at a tournament table");
+    let rake = invalid("rake", r#"{none: true} at a tournament table (R45). In JSON, write {"none": true}"#);
+    let self_service = invalid("self_service", "false at a tournament table: its director seats the players");
     let checks = [
-        ("currency", given.currency.is_empty(), "a currency for the chips of this tournament, such as \"cup-17\""),
-        ("time_to_act", !is_set(given.time_to_act), "a duration: a tournament table cannot wait indefinitely"),
-        ("rake", given.rake.as_ref().is_some_and(|rake| !rake.none), super::expected::TOURNAMENT_RAKE),
+        (
+            given.currency.is_empty(),
+            invalid("currency", "a currency for the chips of this tournament, such as \"cup-17\""),
+        ),
+        (!is_set(given.time_to_act), invalid("time_to_act", "a duration: a tournament table cannot wait indefinitely")),
+        (given.rake.as_ref().is_some_and(|rake| !rake.none), InvalidField { reason: "TOURNAMENT_RAKE", ..rake }),
         // Allow a `min_buy_in` of 1, because responses report that value when there is no minimum.
-        ("min_buy_in", given.min_buy_in > 1, must_be_unset),
-        ("max_buy_in", given.max_buy_in > 0, must_be_unset),
-        ("return_window", is_set(given.return_window), must_be_unset),
-        ("sit_out_limit", is_set(given.sit_out_limit), must_be_unset),
-        ("self_service", given.self_service, super::expected::TOURNAMENT_SELF_SERVICE),
+        (given.min_buy_in > 1, must_be_unset("min_buy_in")),
+        (given.max_buy_in > 0, must_be_unset("max_buy_in")),
+        (is_set(given.return_window), must_be_unset("return_window")),
+        (is_set(given.sit_out_limit), must_be_unset("sit_out_limit")),
+        (given.self_service, InvalidField { reason: "TOURNAMENT_SELF_SERVICE", ..self_service }),
     ];
 
-    let failed = checks.into_iter().filter(|(_, is_wrong, _)| *is_wrong);
-    let fields: Vec<_> =
-        failed.map(|(field, _, expected)| (format!("settings.{field}"), expected.to_owned())).collect();
+    let fields: Vec<_> = checks.into_iter().filter_map(|(is_wrong, field)| is_wrong.then_some(field)).collect();
     if fields.is_empty() { Ok(()) } else { Err(BadRequest { fields }) }
 }
 
@@ -78,9 +84,7 @@ fn parse_level(field: &str, given: &pb::Level, preset: Preset) -> Result<Level, 
 }
 
 fn parse_start_time(given: Option<prost_types::Timestamp>) -> Result<Micros, BadRequest> {
-    let valid = given.filter(|at| (1..=LAST_SECOND).contains(&at.seconds) && (0..1_000_000_000).contains(&at.nanos));
-    let at = valid.ok_or_else(|| {
-        invalid_field("settings.tournament.start_time", "a start time, between the years 1970 and 9999")
-    })?;
-    Ok(Micros(at.seconds * 1_000_000 + i64::from(at.nanos / 1000)))
+    let valid = given.filter(|at| (1..=LAST_SECOND).contains(&at.seconds)).and_then(pb::read_timestamp);
+    valid
+        .ok_or_else(|| invalid_field("settings.tournament.start_time", "a start time, between the years 1970 and 9999"))
 }

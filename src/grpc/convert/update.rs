@@ -11,6 +11,7 @@ use super::new_settings::check_update;
 use super::settings::parse_settings;
 use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::stakes_not_allowed_error;
+use crate::dealer::InvalidField;
 use crate::dealer::SettingsUpdate;
 use crate::engine::{HouseRules, TableSettings};
 use crate::pb::{self, Coded};
@@ -116,7 +117,7 @@ fn check_paths(paths: &[String]) -> Result<(), BadRequest> {
             None if index == 0 => describe_choices(&name).unwrap_or_default(),
             None => "another path".to_owned(),
         };
-        ("update_mask".to_owned(), format!("{expected}; {path:?} is not a setting that a mask can name"))
+        InvalidField::new("update_mask", format!("{expected}; {path:?} is not a setting that a mask can name"))
     });
     let fields: Vec<_> = unknown.collect();
     if fields.is_empty() { Ok(()) } else { Err(BadRequest { fields }) }

@@ -9,8 +9,8 @@ use super::pages::{
 };
 use super::reports::parse_period;
 use crate::dealer::RequestId;
-use crate::engine::{Currencies, Currency, Micros, PlayerId};
-use crate::ledger::{Seq, Transfer, TransferKind};
+use crate::engine::{Currencies, Currency, Micros};
+use crate::ledger::{Seq, Transfer, TransferKind, WalletKey};
 use crate::pb;
 use crate::store::{PaymentQuery, PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope, WalletFilter};
 
@@ -48,16 +48,16 @@ pub fn parse_wallet_seq(seq: Option<i32>) -> Result<Option<Seq>, BadRequest> {
     seq.map_err(|_| invalid_field("expected_seq", "the seq of the wallet, which is 0 for a new wallet, or no value"))
 }
 
-pub fn parse_wallet_key(request: &pb::GetWalletRequest) -> Result<PlayerId, BadRequest> {
+pub fn parse_wallet_key(request: &pb::GetWalletRequest) -> Result<WalletKey, BadRequest> {
     let (player, currency) =
         (parse_player_id("player_id", &request.player_id), parse_currency("currency", &request.currency)).all()?;
-    Ok(player.wallet_key(&currency))
+    Ok(WalletKey::new(&player, &currency))
 }
 
 pub fn parse_wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFilter, BadRequest> {
     let owner = parse_optional(&request.player_id, |text| parse_player_id("player_id", text));
     Ok(match (owner, parse_currencies("", &request.currency, request.all_currencies)).all()? {
-        (Some(owner), Currencies::One(currency)) => WalletFilter::Key(owner.wallet_key(&currency)),
+        (Some(owner), Currencies::One(currency)) => WalletFilter::Key(WalletKey::new(&owner, &currency)),
         (Some(owner), Currencies::All) => WalletFilter::Owner(owner),
         (None, Currencies::One(currency)) => WalletFilter::Currency(currency),
         (None, Currencies::All) => WalletFilter::All,
@@ -72,7 +72,7 @@ pub enum TransferPageQuery {
     /// One player's transfers in all currencies.
     OfOwner { query: PlayerTransferQuery, after: Option<TransferCursor> },
     /// The deposit or withdrawal with a request ID, if it was stored during `period`.
-    Payment { wallet: PlayerId, id: RequestId, period: (Bound<Micros>, Bound<Micros>) },
+    Payment { wallet: WalletKey, id: RequestId, period: (Bound<Micros>, Bound<Micros>) },
 }
 
 pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<TransferPageQuery, BadRequest> {
@@ -83,12 +83,11 @@ pub fn parse_transfer_page(request: &pb::ListTransfersRequest) -> Result<Transfe
     let query = parse_transfer_query(request);
     let currency = parse_currencies("", &request.currency, request.all_currencies);
     if request.all_currencies
-        && let Ok(TransferQuery { of: TransferScope::Wallet { player, table: None }, from, until, oldest_first }) =
-            query
+        && let Ok(TransferQuery { of: TransferScope::Wallet { key, table: None }, from, until, oldest_first }) = query
     {
         let (_, after) = (currency, parse_optional(&request.page_token, decode_transfer_cursor)).all()?;
         return Ok(TransferPageQuery::OfOwner {
-            query: PlayerTransferQuery { owner: player, from, until, oldest_first },
+            query: PlayerTransferQuery { owner: key.owner(), from, until, oldest_first },
             after,
         });
     }
@@ -121,7 +120,7 @@ fn parse_payment_lookup(request: &pb::ListTransfersRequest) -> Result<TransferPa
     )
         .all()?;
 
-    Ok(TransferPageQuery::Payment { wallet: player.wallet_key(&currency), id, period: (from, until) })
+    Ok(TransferPageQuery::Payment { wallet: WalletKey::new(&player, &currency), id, period: (from, until) })
 }
 
 /// Parses the filter of a list of payments, and the position after which the page starts.
@@ -138,11 +137,11 @@ pub fn parse_payment_page(
 }
 
 /// Encodes the token of the page that starts after the wallet `key`.
-pub fn encode_wallet_token(key: &PlayerId) -> String {
+pub fn encode_wallet_token(key: &WalletKey) -> String {
     encode_token('w', key.as_str().as_bytes())
 }
 
-pub fn decode_wallet_token(token: &str) -> Result<Option<PlayerId>, BadRequest> {
+pub fn decode_wallet_token(token: &str) -> Result<Option<WalletKey>, BadRequest> {
     parse_optional(token, |token| decode_variable_length_token(token, 'w', decode_wallet_key))
 }
 
@@ -161,8 +160,8 @@ fn decode_transfer_cursor(token: &str) -> Result<TransferCursor, BadRequest> {
     })
 }
 
-fn decode_wallet_key(bytes: &[u8]) -> Option<PlayerId> {
-    PlayerId::from_wallet_key(str::from_utf8(bytes).ok()?)
+fn decode_wallet_key(bytes: &[u8]) -> Option<WalletKey> {
+    WalletKey::parse(str::from_utf8(bytes).ok()?)
 }
 
 /// Decodes a variable-length page token.

@@ -77,8 +77,7 @@ fn begin_call<B>(request: &Request<B>) -> Option<Call> {
     let is_traced = matches!(method.allowed, AllowedCallers::Roles(_));
     let is_known = method.name.is_some();
     let method = method.name.map_or(Method::OTHER, |name| Method { name, is_traced });
-    let caller = parse_traceparent(headers)
-        .map(|caller| caller.with_state(headers.get_all("tracestate").iter().map(HeaderValue::as_bytes)));
+    let caller = parse_traceparent(headers);
 
     let mut call = Call::begin(method, caller.as_ref(), deadline::parse_timeout(headers))?;
     call.kind = kind;

@@ -1,57 +1,37 @@
-//! In-process API calls, for subcommands that open a database directly. The calls are validated and recorded as they
-//! would be by a server without access control.
+//! Serves the API within this process, for commands that open a database directly. The calls are validated and recorded
+//! as they would be by a server without access control, but no limit for callers applies.
 
 use std::sync::Arc;
 
-use tonic::{Request, Response, Status};
+use hyper::server::conn::http2;
+use hyper_util::rt::{TokioExecutor, TokioIo};
+use hyper_util::service::TowerToHyperService;
+use tokio::io::{DuplexStream, duplex};
+use tonic::codegen::http::Request;
+use tower::ServiceExt;
 
-use super::audit::AuditApi;
-use super::history::HistoryApi;
-use super::log::LogApi;
-use crate::dealer::{Dealer, DealerError};
+use super::build_routes;
+use crate::dealer::Dealer;
+use crate::grpc::access::{Callers, RevocationPoller};
 use crate::identity::Caller;
-use crate::pb;
-use crate::pb::audit_service_server::AuditService;
-use crate::pb::history_service_server::HistoryService;
-use crate::pb::log_service_server::LogService;
 
-/// Calls the services of a dealer in this process, without a network connection.
-pub(crate) struct InProcessApi(pub Arc<Dealer>);
+const BUFFER_BYTES: usize = 256 * 1024;
 
-type RpcResult<T> = Result<Response<T>, Status>;
+/// Returns a function that opens a connection to the dealer's services. No other process can reach them.
+pub(crate) fn serve_in_process(dealer: &Arc<Dealer>) -> anyhow::Result<impl Fn() -> DuplexStream + Send + use<>> {
+    let revocations = RevocationPoller::new(Arc::clone(dealer), Arc::new(Callers::anybody()));
+    let routes = build_routes(dealer, Arc::new(revocations))?.prepare();
 
-impl InProcessApi {
-    /// Hashes and signs all committed entries of the signed log. A running server does this automatically.
-    pub async fn catch_up_log(&self) -> Result<(), Status> {
-        Ok(self.0.log().catch_up().await.map_err(DealerError::from)?)
-    }
-
-    pub async fn get_checkpoint(&self, request: pb::GetCheckpointRequest) -> RpcResult<pb::GetCheckpointResponse> {
-        LogApi(Arc::clone(&self.0)).get_checkpoint(unrestricted_request(request)).await
-    }
-
-    pub async fn get_evidence(&self, request: pb::GetEvidenceRequest) -> RpcResult<pb::GetEvidenceResponse> {
-        LogApi(Arc::clone(&self.0)).get_evidence(unrestricted_request(request)).await
-    }
-
-    pub async fn list_hands(&self, request: pb::ListHandsRequest) -> RpcResult<pb::ListHandsResponse> {
-        HistoryApi(Arc::clone(&self.0)).list_hands(unrestricted_request(request)).await
-    }
-
-    pub async fn open_deck(&self, request: pb::OpenDeckRequest) -> RpcResult<pb::OpenDeckResponse> {
-        AuditApi(Arc::clone(&self.0)).open_deck(unrestricted_request(request)).await
-    }
-
-    pub async fn list_deck_openings(
-        &self,
-        request: pb::ListDeckOpeningsRequest,
-    ) -> RpcResult<pb::ListDeckOpeningsResponse> {
-        AuditApi(Arc::clone(&self.0)).list_deck_openings(unrestricted_request(request)).await
-    }
-}
-
-fn unrestricted_request<T>(message: T) -> Request<T> {
-    let mut request = Request::new(message);
-    request.extensions_mut().insert(Arc::new(Caller::anybody()));
-    request
+    Ok(move || {
+        let service = routes.clone().map_request(|mut request: Request<hyper::body::Incoming>| {
+            request.extensions_mut().insert(Arc::new(Caller::anybody()));
+            request
+        });
+        let (client, server) = duplex(BUFFER_BYTES);
+        let server = TokioIo::new(server);
+        tokio::spawn(
+            http2::Builder::new(TokioExecutor::new()).serve_connection(server, TowerToHyperService::new(service)),
+        );
+        client
+    })
 }

@@ -79,8 +79,8 @@ fn parse_deck_request(requester: &Requester, options: &pb::OpenDeckOptions) -> R
         convert::parse_reason(&options.reason),
     );
     let (context, auditor, reason) = fields.all().map_err(|mut error| {
-        for (field, _) in &mut error.fields {
-            field.insert_str(0, "open_deck.");
+        for field in &mut error.fields {
+            field.path.insert_str(0, "open_deck.");
         }
         error
     })?;

@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 use tonic::service::Routes;
 
-pub(crate) use direct::InProcessApi;
+pub(crate) use direct::serve_in_process;
 pub(crate) use staff_client::{Call, StaffClient};
 
 use super::access::RevocationPoller;

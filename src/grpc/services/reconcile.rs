@@ -1,6 +1,5 @@
 //! Runs a reconciliation and streams the responses of `Reconcile`.
 
-use std::iter::Zip;
 use std::slice::Chunks;
 use std::sync::Arc;
 
@@ -8,6 +7,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
+use crate::audit::AuditWarning;
 use crate::audit::{self, Progress, Report, Scope};
 use crate::dealer::{Dealer, DealerError};
 use crate::grpc::convert::audit_coverage::AuditInputs;
@@ -80,9 +80,8 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
     }
 
     let totals = convert::currency_totals(&report);
-    let codes = convert::audit_warning_codes(&report);
     let mut unsent = UnsentChunks {
-        warnings: report.warnings.chunks(WARNINGS_PER_MESSAGE).zip(codes.chunks(WARNINGS_PER_MESSAGE)),
+        warnings: report.warnings.chunks(WARNINGS_PER_MESSAGE),
         totals: totals.chunks(TOTALS_PER_MESSAGE),
     };
     // Build the last message first, because the details carry only the chunks that it leaves.
@@ -101,8 +100,7 @@ async fn stream_audit(dealer: &Dealer, scope: &Scope, sender: &mpsc::Sender<Reco
 
 /// The warnings and currency totals that are not in a message yet. Each chunk fits in one message.
 struct UnsentChunks<'a> {
-    /// The texts of the warnings, and their codes.
-    warnings: Zip<Chunks<'a, String>, Chunks<'a, i32>>,
+    warnings: Chunks<'a, AuditWarning>,
     totals: Chunks<'a, pb::CurrencyTotal>,
 }
 
@@ -117,11 +115,11 @@ fn build_summary_message(report: &Report, scope: &Scope, unsent: &mut UnsentChun
         has_state: false,
     };
 
-    let (warnings, codes) = unsent.warnings.next().unwrap_or_default();
+    let (warnings, warning_codes) = convert::audit_warnings(unsent.warnings.next().unwrap_or_default());
     pb::ReconcileResponse {
         summary: Some(summary),
-        warnings: warnings.to_vec(),
-        warning_codes: codes.to_vec(),
+        warnings,
+        warning_codes,
         warning_counts: convert::audit_warning_counts(report),
         not_checked: inputs.describe_skipped_checks(&summary),
         currency_totals: unsent.totals.next_back().unwrap_or_default().to_vec(),
@@ -136,12 +134,8 @@ fn build_detail_messages(report: &Report, unsent: UnsentChunks<'_>) -> Vec<pb::R
     for chunk in convert::audit_findings(report).chunks(FINDINGS_PER_MESSAGE) {
         messages.push(pb::ReconcileResponse { findings: chunk.to_vec(), ..progress.clone() });
     }
-    for (texts, codes) in unsent.warnings {
-        messages.push(pb::ReconcileResponse {
-            warnings: texts.to_vec(),
-            warning_codes: codes.to_vec(),
-            ..progress.clone()
-        });
+    for (warnings, warning_codes) in unsent.warnings.map(convert::audit_warnings) {
+        messages.push(pb::ReconcileResponse { warnings, warning_codes, ..progress.clone() });
     }
     for chunk in unsent.totals {
         messages.push(pb::ReconcileResponse { currency_totals: chunk.to_vec(), ..progress.clone() });

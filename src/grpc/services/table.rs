@@ -13,7 +13,7 @@ use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access::{self, Requester};
 use crate::grpc::convert::{self, BadRequest, ValidateAll};
 use crate::grpc::status::rejection;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::pb;
 use crate::pb::table_service_server::TableService;
 
@@ -50,7 +50,7 @@ impl TableApi {
         player: &PlayerId,
         changed: &TableChanged,
     ) -> Result<Option<pb::Wallet>, DealerError> {
-        let key = player.wallet_key(&changed.table.state.settings.currency);
+        let key = WalletKey::new(player, &changed.table.state.settings.currency);
         Ok(Some(convert::wallet_to_proto(&read_wallet_after_commit(&self.0, &key).await?)))
     }
 }

@@ -14,7 +14,7 @@ use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
 use crate::grpc::status::access::role_missing;
 use crate::grpc::status::{DOMAIN, wallet_changed};
 use crate::identity::Role;
-use crate::ledger::{HOUSE, Seq, Transfer};
+use crate::ledger::{HOUSE, Seq, Transfer, WalletKey};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
 use crate::store::{StoredTransfer, TransferQuery, TransferScope};
@@ -35,7 +35,7 @@ pub(super) async fn read_booked_payment(
 ) -> Result<(pb::Wallet, pb::Transfer), Status> {
     let record = record.ok_or_else(|| wallet_changed(&wallet))?;
     // Read the transfer back, because its time is the one at which the database stored it.
-    let booked = dealer.booked_transfer(&wallet.player, record).await;
+    let booked = dealer.booked_transfer(&wallet.key, record).await;
     let booked = booked.and_then(|booked| convert::transfer_to_proto(&booked));
     Ok((convert::wallet_to_proto(&wallet), booked.map_err(DealerError::after_commit)?))
 }
@@ -120,9 +120,8 @@ impl WalletApi {
             }
         }
 
-        // A player has one wallet for each currency, so the query needs the key of the wallet.
-        if let TransferScope::Wallet { player, .. } = &mut query.of {
-            *player = player.wallet_key(&currency);
+        if let TransferScope::Wallet { key, .. } = &mut query.of {
+            *key = WalletKey::new(&key.owner(), &currency);
         }
 
         let page = self.0.transfers(&query, after, size).await?;
@@ -242,7 +241,7 @@ impl WalletService for WalletApi {
             _ => 0,
         };
         let currency = &collected.table.state.settings.currency;
-        let wallet = match PlayerId::new(HOUSE).map(|house| house.wallet_key(currency)) {
+        let wallet = match PlayerId::new(HOUSE).map(|house| WalletKey::new(&house, currency)) {
             Some(house) => Some(convert::wallet_to_proto(&read_wallet_after_commit(&self.0, &house).await?)),
             None => None,
         };
@@ -269,7 +268,7 @@ fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token
 /// committed.
 pub(super) async fn read_wallet_after_commit(
     dealer: &Dealer,
-    player: &PlayerId,
+    wallet: &WalletKey,
 ) -> Result<WalletResponse, DealerError> {
-    dealer.wallet(player).await.map_err(DealerError::after_commit)
+    dealer.wallet(wallet).await.map_err(DealerError::after_commit)
 }

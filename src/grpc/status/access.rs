@@ -3,7 +3,6 @@
 use tonic::{Code, Status};
 
 use super::StatusParts;
-use crate::dealer::Rights;
 use crate::identity::Role;
 use crate::pb::ErrorReason;
 
@@ -46,15 +45,6 @@ pub(in crate::grpc) fn describe_second_role(role: Option<Role>) -> String {
 /// Returns the status for a player who requests a hand that they did not play, or that does not exist.
 pub(in crate::grpc) fn not_dealt_in_status() -> Status {
     not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
-}
-
-pub(super) fn platform_only_error(what: &str) -> StatusParts {
-    permission_denied(match what {
-        Rights::SHORTEN_CLOCK => "SHORTER_CLOCK",
-        Rights::SHOW_MORE_CARDS => "MORE_CARDS_SHOWN",
-        Rights::KEEP_LEAVER_IN_PLAY => "ALREADY_LEAVING",
-        _ => "PLATFORM_ONLY",
-    })
 }
 
 pub(super) fn permission_denied(cause: &'static str) -> StatusParts {

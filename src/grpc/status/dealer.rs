@@ -11,15 +11,13 @@ use crate::tlog::LogError;
 
 impl From<DealerError> for Status {
     fn from(error: DealerError) -> Status {
-        let mut parts = dealer_error_parts(&error);
+        let parts = dealer_error_parts(&error);
         let mut message = error.to_string();
         telemetry::describe_call(|call| {
             // A hand takes a moment to reach the signed log.
             call.is_routine |= matches!(error, DealerError::Log(LogError::NotLoggedYet));
-            // `StoreError::Busy` has no field for the lock, and adding one would break callers that match on it.
-            if let Some(lock) = &call.lock {
-                let cause = format!("another database session has locked {lock}");
-                message = message.replace(&StoreError::Busy.to_string(), &cause);
+            if let (DealerError::Store(StoreError::Busy), Some(lock)) = (&error, &call.lock) {
+                message = format!("another database session has locked {lock}");
             }
         });
 
@@ -33,11 +31,6 @@ impl From<DealerError> for Status {
         if matches!(error, DealerError::Broken(_)) {
             // Hide the details from the caller. The operator finds them in the log.
             INTERNAL_ERROR_MESSAGE.clone_into(&mut message);
-        }
-        if parts.code == Code::DataLoss
-            && let Some(month) = StoreError::parse_missing_month(&message)
-        {
-            parts = parts.with_metadata("missingMonth", &month);
         }
         parts.into_status(message)
     }
@@ -73,7 +66,7 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
         DealerError::ScriptMismatch(_) => StatusParts::failed_precondition(ErrorReason::ScriptMismatch),
         DealerError::TableExists(_) => StatusParts::new(Code::AlreadyExists, ErrorReason::TableAlreadyExists),
         DealerError::HandUnknown(_) => StatusParts::new(Code::NotFound, ErrorReason::HandNotFound),
-        DealerError::PlatformOnly(what) => access::platform_only_error(what),
+        DealerError::PlatformOnly { cause, .. } => access::permission_denied(cause),
         DealerError::NotInHand => StatusParts::failed_precondition(ErrorReason::NotInHand),
         DealerError::HandChanged { latest, turn, .. } => StatusParts::new(Code::Aborted, ErrorReason::HandChanged)
             .with_metadata("seq", latest)
@@ -105,7 +98,10 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
             failure.with_metadata("committed", &true)
         }
         DealerError::NoEntropy => StatusParts::new(Code::Unavailable, ErrorReason::RandomnessUnavailable),
-        DealerError::DeckUnreadable { .. } => StatusParts::new(Code::DataLoss, ErrorReason::DeckUnreadable),
+        DealerError::DeckUnreadable { missing_month, .. } => {
+            let parts = StatusParts::new(Code::DataLoss, ErrorReason::DeckUnreadable);
+            if let Some(month) = missing_month { parts.with_metadata("missingMonth", month) } else { parts }
+        }
         DealerError::FormatTooNew(format) => record_too_new((*format).into()),
         DealerError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
         DealerError::Broken(_) => StatusParts::new(Code::Internal, ErrorReason::Internal),
@@ -136,7 +132,7 @@ fn log_error_parts(error: &LogError) -> StatusParts {
 fn store_error_parts(error: &StoreError) -> StatusParts {
     let unavailable = |reason| StatusParts::new(Code::Unavailable, reason);
     match error {
-        _ if error.is_unstorable_text() => {
+        StoreError::UnstorableText(_) => {
             StatusParts::new(Code::InvalidArgument, ErrorReason::FieldInvalid).with_cause("TEXT_NOT_STORABLE")
         }
         // These errors need an operator, but a retry is still worthwhile: it may arrive after the fix, or reach another
@@ -151,7 +147,13 @@ fn store_error_parts(error: &StoreError) -> StatusParts {
         StoreError::OutcomeUnknown => unavailable(ErrorReason::OutcomeUnknown),
         StoreError::NotCashier => StatusParts::failed_precondition(ErrorReason::NotCashier),
         StoreError::Suspended => StatusParts::failed_precondition(ErrorReason::PlayerSuspended),
-        StoreError::Corrupt(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
+        StoreError::MissingMonth(month) => {
+            StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged).with_metadata("missingMonth", month)
+        }
+        StoreError::Corrupt(_)
+        | StoreError::RejectedChange(_)
+        | StoreError::ForeignDatabase
+        | StoreError::Unrecognised(_) => StatusParts::new(Code::DataLoss, ErrorReason::RecordDamaged),
         StoreError::NewerFormat { found, .. } => record_too_new(*found),
         // The dealer handles these errors internally, so reaching this arm is a bug.
         StoreError::Conflict

@@ -296,12 +296,12 @@ impl From<BadRequest> for Status {
 
 /// Builds a `FIELD_INVALID` status that lists each invalid field and what was expected there.
 fn invalid_field_parts(error: &BadRequest) -> StatusParts {
-    telemetry::describe_call(|call| call.field = error.fields.first().map(|(name, _)| name.clone()));
+    telemetry::describe_call(|call| call.field = error.fields.first().map(|field| field.path.clone()));
 
-    let violations = error.fields.iter().map(|(field, expected)| FieldViolation {
-        field: field.clone(),
-        description: format!("expected {expected}"),
-        reason: convert::expected::violation_reason(expected).to_owned(),
+    let violations = error.fields.iter().map(|field| FieldViolation {
+        field: field.path.clone(),
+        description: format!("expected {}", field.expected),
+        reason: field.reason.to_owned(),
         ..FieldViolation::default()
     });
     let fields = WrongFields { field_violations: violations.collect() };

@@ -100,5 +100,5 @@ pub(in crate::grpc) fn convert_close_error(error: DealerError) -> Status {
 }
 
 fn field_error_parts(field: &str, expected: &str) -> StatusParts {
-    invalid_field_parts(&InvalidFields { fields: vec![(field.to_owned(), expected.to_owned())] })
+    invalid_field_parts(&InvalidFields::one(field, expected))
 }

@@ -7,7 +7,7 @@ use crate::engine::Card;
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Problem {
     /// The operating system cannot read the file as text.
-    #[error("the file cannot be read: {0}; expected a text file in UTF-8 or UTF-16")]
+    #[error("the file cannot be read: {0}")]
     NotReadable(String),
     /// The file is not valid TOML.
     #[error("the text is not valid TOML: {0}")]

@@ -16,7 +16,7 @@ use crate::engine::{Action, Chips, Street, TableCommand, TableSettings, View, Vi
 use crate::fairness::SealingKey;
 use crate::lab::players;
 use crate::lab::strategy::{Cheat, Turn};
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::store::Store;
 use crate::world::World;
 
@@ -95,7 +95,7 @@ impl HistoryGenerator {
         }
         for bot in Bot::all() {
             self.advance_clock(120);
-            self.client.fund_wallet(player_id(bot.name), BANKROLL).await?;
+            self.client.fund_wallet(WalletKey::in_default_currency(&player_id(bot.name)), BANKROLL).await?;
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ use crate::cutter::spawn_bot_cutters;
 use crate::dealer::{Dealer, TableResponse};
 use crate::engine::{Chips, TableCommand, TableSettings, Viewer};
 use crate::lab::strategy::Turn;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::world::World;
 
 const VISITOR_CHIPS: Chips = chips(10_000);
@@ -38,7 +38,7 @@ impl LiveClub {
     /// Funds the visitor and seats the bots. `generate_history` must already have filled the dealer's store.
     pub async fn open(dealer: Arc<Dealer>, world: World) -> Result<LiveClub> {
         let client = LocalClient { dealer, world };
-        client.fund_wallet(player_id(VISITOR), VISITOR_CHIPS).await?;
+        client.fund_wallet(WalletKey::in_default_currency(&player_id(VISITOR)), VISITOR_CHIPS).await?;
         client.create_table(CUP_TABLE.id, CUP_TABLE.tournament_settings(client.dealer.time())).await?;
 
         for club_table in CASH_TABLES {

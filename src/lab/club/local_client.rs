@@ -6,8 +6,8 @@ use anyhow::{Context, Result};
 
 use super::roster::{Bot, player_id};
 use crate::dealer::{Dealer, HandResponse, RequestContext, RequestId, TableRequest, TableResponse};
-use crate::engine::{Action, Chips, PlayerId, PlayerName, SeatView, TableCommand, TableSettings, View, Viewer};
-use crate::ledger::TableId;
+use crate::engine::{Action, Chips, PlayerName, SeatView, TableCommand, TableSettings, View, Viewer};
+use crate::ledger::{TableId, WalletKey};
 use crate::world::World;
 
 /// The usual buy-in, in small bets.
@@ -55,7 +55,7 @@ impl LocalClient {
     }
 
     /// Deposits enough to bring the wallet's balance up to `chips`.
-    pub async fn fund_wallet(&self, wallet: PlayerId, chips: Chips) -> Result<()> {
+    pub async fn fund_wallet(&self, wallet: WalletKey, chips: Chips) -> Result<()> {
         let balance = self.dealer.wallet(&wallet).await?.balance;
         if let Some(shortfall) = Chips::new(chips.units() - balance).filter(|shortfall| !shortfall.is_zero()) {
             Box::pin(self.dealer.deposit(wallet, shortfall, &self.request_context()?)).await?;
@@ -68,7 +68,7 @@ impl LocalClient {
         let settings = self.get_table(table, &Viewer::Public).await?.state.settings;
         let player = player_id(name);
         let chips = clamped_buy_in(&settings, bets);
-        self.fund_wallet(player.wallet_key(&settings.currency), chips).await?;
+        self.fund_wallet(WalletKey::new(&player, &settings.currency), chips).await?;
         let name = PlayerName::new(name).context("the bot's name is invalid")?;
         self.change_table(table, TableCommand::TakeSeatAs { seat: None, player, chips, name }).await
     }
@@ -87,7 +87,7 @@ impl LocalClient {
             let chips = clamped_buy_in(settings, BUY_IN_BETS).less(stack);
             let is_short = stack.count_of(settings.hand.stakes.small_bet()) < SHORT_STACK_BETS && !chips.is_zero();
             if is_short && settings.tournament.is_none() {
-                self.fund_wallet(player.wallet_key(&settings.currency), chips).await?;
+                self.fund_wallet(WalletKey::new(&player, &settings.currency), chips).await?;
                 self.change_table(table.id, TableCommand::AddChips { player: player.clone(), chips }).await?;
             }
 

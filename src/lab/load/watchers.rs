@@ -13,6 +13,7 @@ use tokio::time::sleep;
 
 use super::report::{ReasonCounts, count_reason, latency_json, latency_text, new_latency_histogram, reasons_text};
 use crate::client::{Address, Client, EventTimes, FailedCall, follow_times};
+use crate::client::{Call, Pager};
 use crate::pb;
 use crate::world::World;
 
@@ -199,14 +200,12 @@ async fn wait_for_tables(plan: &WatchPlan) -> anyhow::Result<Vec<String>> {
 }
 
 async fn list_newest_tables(client: &mut Client, limit: usize) -> anyhow::Result<Vec<String>> {
-    let mut request = pb::ListTablesRequest { page_size: 1000, ..pb::ListTablesRequest::default() };
+    let mut pages = Pager::new(pb::ListTablesRequest { page_size: 1000, ..pb::ListTablesRequest::default() });
     let mut tables = Vec::new();
-    loop {
-        let page = client.tables.list_tables(request.clone()).await?.into_inner();
+    while tables.len() < limit
+        && let Some(page) = pages.next(|request| request.send(client.clone())).await?
+    {
         tables.extend(page.tables.into_iter().map(|table| table.table_id).take(limit - tables.len()));
-        if tables.len() == limit || page.next_page_token.is_empty() {
-            return Ok(tables);
-        }
-        request.page_token = page.next_page_token;
     }
+    Ok(tables)
 }

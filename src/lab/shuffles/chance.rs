@@ -1,10 +1,8 @@
-//! Computes p-values. The functions are implemented here instead of in a dependency, so that all code that judges the
-//! shuffle can be read in one place. Unit tests compare their results with values from other software.
+//! Computes p-values. Tests compare the results with values from other software.
 
 use std::f64::consts::PI;
 
-/// The maximum number of terms in a series. The series converge much sooner for every statistic in a report.
-const MAX_TERMS: u32 = 100_000;
+use statrs::function::gamma::checked_gamma_ur;
 
 /// Converts a count to a float.
 #[expect(clippy::cast_precision_loss, reason = "above 2^53 the loss is one part in 10^16")]
@@ -53,66 +51,7 @@ pub fn distance_tail(distance: f64, count: u64) -> f64 {
     }
 }
 
-/// Computes the regularised upper incomplete gamma function, with a series for low values and a continued fraction for
-/// high values.
+/// Computes the regularised upper incomplete gamma function. statrs refuses the two ends of its range.
 fn gamma_tail(shape: f64, from: f64) -> f64 {
-    if from <= 0.0 {
-        return 1.0;
-    }
-    let scale = (shape * from.ln() - from - ln_gamma(shape)).exp();
-    if from < shape + 1.0 {
-        1.0 - scale * lower_gamma_series(shape, from)
-    } else {
-        scale * upper_continued_fraction(shape, from)
-    }
-}
-
-fn lower_gamma_series(shape: f64, to: f64) -> f64 {
-    let mut term = 1.0 / shape;
-    let mut sum = term;
-    for number in 1..MAX_TERMS {
-        term *= to / (shape + f64::from(number));
-        sum += term;
-        if term < sum * f64::EPSILON {
-            break;
-        }
-    }
-    sum
-}
-
-/// Evaluates the continued fraction by Lentz's method. The variables `c` and `d` have their conventional names from
-/// that method.
-fn upper_continued_fraction(shape: f64, from: f64) -> f64 {
-    let mut denominator = from + 1.0 - shape;
-    let mut c = f64::MAX;
-    let mut d = 1.0 / denominator;
-    let mut value = d;
-
-    for number in 1..MAX_TERMS {
-        let numerator = -f64::from(number) * (f64::from(number) - shape);
-        denominator += 2.0;
-        d = 1.0 / (numerator * d + denominator);
-        c = denominator + numerator / c;
-        let factor = d * c;
-        value *= factor;
-        if (factor - 1.0).abs() < 2.0 * f64::EPSILON {
-            break;
-        }
-    }
-    value
-}
-
-/// Computes the logarithm of the gamma function for a positive number. Uses Stirling's series after shifting the
-/// argument to at least 15, where the series is accurate enough.
-fn ln_gamma(number: f64) -> f64 {
-    let mut high = number;
-    let mut product = 1.0;
-    while high < 15.0 {
-        product *= high;
-        high += 1.0;
-    }
-    let square = 1.0 / (high * high);
-    let series = square.mul_add(-1.0 / 1188.0, 1.0 / 1680.0);
-    let series = 1.0 / 12.0 - square * (1.0 / 360.0 - square * (1.0 / 1260.0 - square * series));
-    (high - 0.5) * high.ln() - high + (2.0 * PI).ln() / 2.0 + series / high - product.ln()
+    checked_gamma_ur(shape, from).unwrap_or(if from <= 0.0 { 1.0 } else { 0.0 })
 }

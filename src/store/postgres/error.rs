@@ -11,9 +11,6 @@ const POOLER_ADVICE: &str =
 /// The text with which a transaction fails if it has reached another server or database than its connection did.
 pub(super) const POOLER_MOVED: &str = "the pooler now leads to another server or database";
 
-/// The end of the error for a statement that the server does not support.
-const UNSUPPORTED_SUFFIX: &str = "(this server does not support the statement)";
-
 /// Advice for when the database role lacks a privilege.
 const ROLE_ADVICE: &str = "for `migrate`, `keys rewrap`, `keys retire` and `tlog start --repair`, the role must own \
                      the schema. For all else, it must be a member of razz_dealer. After a restore without rights, run \
@@ -58,6 +55,8 @@ pub(in crate::store) enum Failure {
     Locked,
     /// The statement is known not to have taken effect.
     NotExecuted(StoreError),
+    /// The server refuses the statement itself, whatever its parameters.
+    Refused(Refusal, StoreError),
     /// The statement did not take effect, and others on the same session would fail too. The session is read-only, has
     /// reached another server, has outdated prepared statements, or was ended before the statement began.
     Unfit(StoreError),
@@ -65,10 +64,19 @@ pub(in crate::store) enum Failure {
     Lost(String),
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(in crate::store) enum Refusal {
+    MissingPrivilege,
+    Unsupported,
+}
+
 impl std::fmt::Display for Failure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error.fmt(f),
+            Failure::Rejected(error)
+            | Failure::NotExecuted(error)
+            | Failure::Refused(_, error)
+            | Failure::Unfit(error) => error.fmt(f),
             Failure::Raced(why) => write!(f, "the statement conflicted with another session: {why}"),
             Failure::Locked => f.write_str("another session holds a lock"),
             Failure::Lost(why) => f.write_str(why),
@@ -101,7 +109,10 @@ impl Failure {
     /// Whether other statements may fail too. A lock, a race, a damaged row or a rejected value affects only this one.
     pub const fn may_be_outage(&self) -> bool {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error.is_outage(),
+            Failure::Rejected(error)
+            | Failure::NotExecuted(error)
+            | Failure::Refused(_, error)
+            | Failure::Unfit(error) => error.is_outage(),
             Failure::Raced(_) | Failure::Locked => false,
             Failure::Lost(_) => true,
         }
@@ -110,7 +121,10 @@ impl Failure {
     /// Converts the failure of a read. A read changes nothing, so a lost connection is just `Unreachable`.
     pub fn into_read_error(self) -> StoreError {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error,
+            Failure::Rejected(error)
+            | Failure::NotExecuted(error)
+            | Failure::Refused(_, error)
+            | Failure::Unfit(error) => error,
             Failure::Raced(_) | Failure::Locked | Failure::Lost(_) => StoreError::Unreachable(self.to_string()),
         }
     }
@@ -118,7 +132,10 @@ impl Failure {
     /// Converts the failure of a commit. A lost connection is logged and becomes `OutcomeUnknown`.
     pub fn into_commit_error(self) -> StoreError {
         match self {
-            Failure::Rejected(error) | Failure::NotExecuted(error) | Failure::Unfit(error) => error,
+            Failure::Rejected(error)
+            | Failure::NotExecuted(error)
+            | Failure::Refused(_, error)
+            | Failure::Unfit(error) => error,
             Failure::Raced(_) => StoreError::Conflict,
             // A held lock is not an outage, because other commands can still proceed.
             Failure::Locked => StoreError::Busy,
@@ -156,13 +173,19 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         (code @ "0A000", _) if database.routine() == Some("RevalidateCachedQuery") => {
             Failure::Unfit(error_for_sqlstate(code, database.message()))
         }
-        ("0A000", _) => Failure::NotExecuted(StoreError::Unreachable(format!("{} {UNSUPPORTED_SUFFIX}", message()))),
+        ("0A000", _) => {
+            let why = format!("{} (this server does not support the statement)", message());
+            Failure::Refused(Refusal::Unsupported, StoreError::Unreachable(why))
+        }
         ("23514", "balance_too_low") => Failure::Rejected(StoreError::BalanceTooLow),
         ("23514", "chip_limit") => Failure::Rejected(StoreError::ChipLimit),
         ("42501", _) if database.routine() == Some("check_enable_rls") => {
             Failure::NotExecuted(StoreError::Unusable(format!("{}: {ROW_SECURITY_ADVICE}", message())))
         }
         ("42501", _) if database.message().contains("razz_cashier") => Failure::Rejected(StoreError::NotCashier),
+        (code @ "42501", _) => {
+            Failure::Refused(Refusal::MissingPrivilege, error_for_sqlstate(code, database.message()))
+        }
         ("23505", "table_requests" | "wallet_requests" | "staff_requests") => {
             Failure::Rejected(StoreError::DuplicateRequest)
         }
@@ -183,7 +206,7 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
         // the dealer limits its parameters.
         ("XX001" | "XX002" | "22003" | "22008", _) => Failure::Rejected(StoreError::Corrupt(message())),
         (code, _) if code.starts_with("23") || code == "RZ001" => {
-            Failure::Rejected(StoreError::rejected_change(database.message()))
+            Failure::Rejected(StoreError::RejectedChange(database.message().to_owned()))
         }
         // One row may have caused these errors, so the rest of its batch is tried again.
         (code, _) if ["22", "54", "XX"].iter().any(|class| code.starts_with(class)) => {
@@ -214,7 +237,7 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
         }
         "XX000" => StoreError::Unreachable(format!("{message}: see the server's log for this internal error")),
         // The database's encoding lacks a character, or the character is NUL.
-        "22P05" | "22021" => StoreError::unstorable_text(message),
+        "22P05" | "22021" => StoreError::UnstorableText(message.to_owned()),
         // The server cannot represent a value, or has reached a limit, such as that of its transaction IDs.
         _ if code.starts_with("22") || code.starts_with("54") => StoreError::Unusable(message.to_owned()),
         // The server is read-only, or something is wrong or missing: the role, password, database, schema or table.
@@ -222,16 +245,6 @@ fn error_for_sqlstate(code: &str, message: &str) -> StoreError {
         _ if code.starts_with("28") || code.starts_with("42") => StoreError::Unusable(message.to_owned()),
         _ => StoreError::Unreachable(message.to_owned()),
     }
-}
-
-/// Whether the role lacks a privilege.
-pub(super) fn is_missing_privilege(error: &StoreError) -> bool {
-    matches!(error, StoreError::Unusable(why) if why.ends_with(ROLE_ADVICE))
-}
-
-/// Whether the server does not support the statement.
-pub(super) fn is_unsupported(error: &StoreError) -> bool {
-    matches!(error, StoreError::Unreachable(why) if why.ends_with(UNSUPPORTED_SUFFIX))
 }
 
 /// The reason why a connection could not be opened.

@@ -48,8 +48,7 @@ pub(crate) mod internal {
     pub use super::migrate::{Migrated, migrate};
 }
 
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::Micros;
 use crate::store::StoreError;
 use crate::store::staff::StaffQuery;
@@ -82,13 +81,13 @@ pub(crate) fn check_urls(settings: &PostgresSettings) -> Result<(), StoreError> 
 /// Builds one real read of each SQL table that play needs. The keys are arbitrary, because the rows are not used.
 fn trial_reads() -> Result<Vec<Statement>, sqlx::Error> {
     let (table, hand) = (TableId([0; 16]), HandId([0; 16]));
-    let player = PlayerId::new("trial").ok_or(sqlx::Error::RowNotFound)?;
+    let wallet = WalletKey::parse("trial").ok_or(sqlx::Error::RowNotFound)?;
     Ok(vec![
         erase_row_type(read::state::table_query(table))?,
         erase_row_type(read::state::hand_query(hand))?,
         erase_row_type(read::state::deck_query(hand))?,
-        erase_row_type(read::state::wallet_query(&player))?,
-        erase_row_type(read::state::wallet_request_query(&player, "", ""))?,
+        erase_row_type(read::state::wallet_query(&wallet))?,
+        erase_row_type(read::state::wallet_request_query(&wallet, "", ""))?,
         erase_row_type(staff::records_query::<()>(StaffQuery::PlayStatus, 1))?,
         erase_row_type(stamps::stamps_query(""))?,
     ])

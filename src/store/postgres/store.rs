@@ -7,14 +7,12 @@ use sqlx::types::Uuid;
 use tokio::task::AbortHandle;
 
 use super::PostgresStore;
-use super::error::is_missing_privilege;
 use super::migrate::{check_schema_version, oldest_dealer_query};
 use super::read::scope::HandScope;
 use super::read::{audit, hand_lists, lists, state};
 use super::schema;
 use super::values::{decode_record, decode_tip, uuid};
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, Seq, TableId};
+use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::record::{ChainedRecord, Micros, Tip};
 use crate::store::batch::validate_commit;
 use crate::store::hand_lists::group_by_hand;
@@ -23,9 +21,8 @@ use crate::store::months::MonthlyPartitions;
 use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison};
 use crate::store::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
-    ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
-    SeenTable, Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, Total,
-    TransferQuery,
+    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
+    SeenTable, Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
 
 /// How many months ahead partitions are created.
@@ -64,11 +61,11 @@ impl Store for PostgresStore {
         Ok(self.pool.read(|| state::hand_id_query(table, number)).await?.pop().map(|(hand,)| HandId(hand.into_bytes())))
     }
 
-    async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
-        let row = self.pool.read(|| state::wallet_query(player)).await?.pop();
+    async fn wallet(&self, wallet: &WalletKey) -> Result<(Epoch, StoredWallet), StoreError> {
+        let row = self.pool.read(|| state::wallet_query(wallet)).await?.pop();
         let (epoch, seq, hash, balance) = row.unwrap_or_default();
         let tip = seq.zip(hash).map_or(Ok(Tip::default()), |(seq, hash)| decode_tip(seq, hash))?;
-        Ok((Epoch(epoch), StoredWallet { player: player.clone(), tip, balance: balance.unwrap_or(0) }))
+        Ok((Epoch(epoch), StoredWallet { key: wallet.clone(), tip, balance: balance.unwrap_or(0) }))
     }
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
@@ -80,9 +77,9 @@ impl Store for PostgresStore {
             .transpose()
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
+    async fn wallet_request(&self, wallet: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         self.pool
-            .read(|| state::wallet_request_query(player, &key.actor, &key.id))
+            .read(|| state::wallet_request_query(wallet, &key.actor, &key.id))
             .await?
             .pop()
             .map(decode_record)
@@ -195,11 +192,7 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { catch_up: Some(self), heartbeat: Some(self), months: Some(self), ..Parts::for_sql_store(self) }
-    }
-
-    fn log(&self) -> Option<&dyn LogStore> {
-        Some(self)
+        Parts { catch_up: Some(self), heartbeat: Some(self), months: Some(self), ..Parts::required(self) }
     }
 
     async fn maintain(&self) -> Result<(), StoreError> {
@@ -283,16 +276,6 @@ impl AuditReads for PostgresStore {
         }
         Ok(strays)
     }
-
-    async fn total(&self) -> Result<Total, StoreError> {
-        // Use the long timeout, because this query scans all deposits and withdrawals.
-        self.shares
-            .lists
-            .run_slow_read(audit::default_currency_total_query())
-            .await?
-            .pop()
-            .map_or(Ok(Total::default()), audit::decode_total)
-    }
 }
 
 #[async_trait]
@@ -332,12 +315,6 @@ impl SchemaAudit for PostgresStore {
     }
 
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {
-        match schema::read_missing_keys(&self.pool).await {
-            Err(error) if is_missing_privilege(&error) => {
-                tracing::warn!(%error, "the unique keys were not checked: this role may not read the catalogue");
-                Ok(Vec::new())
-            }
-            missing => missing,
-        }
+        schema::read_missing_keys_if_allowed(&self.pool).await
     }
 }

@@ -3,7 +3,7 @@
 use sqlx::types::Uuid;
 
 use crate::engine::{Chips, PlayerId, Seat};
-use crate::ledger::Seq;
+use crate::ledger::{Seq, WalletKey};
 use crate::record::{ChainedRecord, Hash, Tip};
 use crate::store::StoreError;
 
@@ -41,9 +41,8 @@ pub(super) fn decode_player(name: &str) -> Result<PlayerId, StoreError> {
     PlayerId::new(name).ok_or_else(|| StoreError::Corrupt(format!("the stored player id {name:?} is not valid")))
 }
 
-pub(super) fn decode_wallet_key(key: &str) -> Result<PlayerId, StoreError> {
-    PlayerId::from_wallet_key(key)
-        .ok_or_else(|| StoreError::Corrupt(format!("the stored key of a wallet {key:?} is not valid")))
+pub(super) fn decode_wallet_key(key: &str) -> Result<WalletKey, StoreError> {
+    WalletKey::parse(key).ok_or_else(|| StoreError::Corrupt(format!("the stored key of a wallet {key:?} is not valid")))
 }
 
 pub(super) fn decode_chips(units: i64) -> Result<Chips, StoreError> {

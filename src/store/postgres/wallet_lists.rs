@@ -8,6 +8,7 @@ use super::link::pool::TypedQuery;
 use super::read::lists::{TransferRow, clamp_time};
 use super::values::{decode_tip, decode_wallet_key, to_i32};
 use crate::engine::{Currencies, Micros, PlayerId};
+use crate::ledger::WalletKey;
 use crate::store::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
     WalletLists,
@@ -18,7 +19,7 @@ const OWNER_CONDITION: &str = "(player = $1 OR strpos(player, ' ') > 0 AND split
 
 fn wallets_query(
     filter: &WalletFilter,
-    after: Option<&PlayerId>,
+    after: Option<&WalletKey>,
     limit: u32,
 ) -> TypedQuery<(String, i32, Vec<u8>, i64)> {
     // The `player` column holds the wallet's key: "OWNER" in the default currency, and otherwise "OWNER CURRENCY".
@@ -43,7 +44,7 @@ fn wallets_query(
         "SELECT player, seq, hash, balance FROM (SELECT * FROM wallets WHERE {condition} {fence}) AS found \
          WHERE player > $2 ORDER BY {order} LIMIT $3"
     );
-    let after = after.map_or("", PlayerId::as_str).to_owned();
+    let after = after.map_or("", WalletKey::as_str).to_owned();
     sqlx::query_as(AssertSqlSafe(sql)).bind(condition_value.to_owned()).bind(after).bind(i64::from(limit))
 }
 
@@ -124,13 +125,13 @@ impl WalletLists for PostgresStore {
     async fn list_wallets(
         &self,
         filter: &WalletFilter,
-        after: Option<&PlayerId>,
+        after: Option<&WalletKey>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
         let rows = self.shares.lists.read_in_index_order(|| wallets_query(filter, after, limit)).await?;
         rows.into_iter()
             .map(|(key, seq, hash, balance)| {
-                Ok(StoredWallet { player: decode_wallet_key(&key)?, tip: decode_tip(seq, hash)?, balance })
+                Ok(StoredWallet { key: decode_wallet_key(&key)?, tip: decode_tip(seq, hash)?, balance })
             })
             .collect()
     }

@@ -9,7 +9,7 @@ use crate::store::log::to_bigint;
 
 /// Reads pages of report rows, ordered by primary key.
 #[async_trait]
-pub(crate) trait ReportAudit: Send + Sync {
+pub trait ReportAudit: Send + Sync {
     /// Reads a page of sums, and the number of log entries that they cover.
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError>;
 
@@ -22,7 +22,7 @@ pub(crate) trait ReportAudit: Send + Sync {
 
 /// The primary key of `report_rake`. The derived `Ord` matches the database's sort order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct SumId {
+pub struct SumId {
     pub currency: String,
     pub kind: i64,
     /// An integer rather than a `bool`, so that an audit can detect other values. SQLite can store any number here, and
@@ -32,13 +32,13 @@ pub(crate) struct SumId {
     pub name: String,
 }
 
-pub(crate) struct StoredSum {
+pub struct StoredSum {
     pub id: SumId,
     pub sum: Sum,
 }
 
 #[derive(Clone, Hash)]
-pub(crate) struct StoredHand {
+pub struct StoredHand {
     pub currency: String,
     pub index: i64,
     pub at: i64,
@@ -50,7 +50,7 @@ pub(crate) struct StoredHand {
 }
 
 #[derive(Hash)]
-pub(crate) struct StoredSeat {
+pub struct StoredSeat {
     pub currency: String,
     pub player: String,
     pub index: i64,

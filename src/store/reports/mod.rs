@@ -1,5 +1,6 @@
 //! Storage for reports. Migration 11 documents the tables.
 
+#[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod audit;
 pub(super) mod rows;
 mod slice;
@@ -12,7 +13,7 @@ use async_trait::async_trait;
 use super::StoreError;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
-use crate::ledger::{HandId, Seq, TableId};
+use crate::ledger::{HandId, Seq, TableId, WalletKey};
 pub use slice::{Selection, Slice};
 
 /// The position in the log up to which the reports are complete.
@@ -185,7 +186,7 @@ impl Books {
 pub struct TransferSumQuery {
     pub(crate) currency: Currency,
     /// If set, only the transfers of the wallet with this key are summed.
-    pub(crate) wallet: Option<PlayerId>,
+    pub(crate) wallet: Option<WalletKey>,
     pub(crate) period: Range<Micros>,
     /// The length, in microseconds, of the intervals by which the period's transfers are grouped.
     pub(crate) interval: i64,

@@ -44,11 +44,6 @@ impl AuditReads for SqliteStore {
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         orphans::find_orphans(self, limit).await
     }
-
-    async fn total(&self) -> Result<Total, StoreError> {
-        let query = query_as(concat!(include_str!("total.sql"), "HAVING currency = ''"));
-        Ok(self.run_slow_read(query).await?.pop().unwrap_or_default())
-    }
 }
 
 /// Gives each hand its records and results. All three lists must be sorted by hand number.

@@ -35,13 +35,13 @@ pub(super) fn to_store_error(error: sqlx::Error) -> StoreError {
     match (primary_code(&error), &error) {
         (Some(code::CONSTRAINT), _) => {
             let known = KNOWN_VIOLATIONS.into_iter().find(|(violation, _)| *violation == message);
-            known.map_or_else(|| StoreError::rejected_change(message), |(_, mapped)| mapped)
+            known.map_or_else(|| StoreError::RejectedChange(message.to_owned()), |(_, mapped)| mapped)
         }
         (Some(code::BUSY), _) => {
             StoreError::Unreachable("another program has locked the file: end its transaction".to_owned())
         }
         (Some(code::NOT_A_DATABASE), _) => {
-            StoreError::Corrupt("it is not a database of this service, or its header was overwritten".to_owned())
+            StoreError::Unrecognised("it is not a database of this service, or its header was overwritten".to_owned())
         }
         (Some(code::CORRUPT), _) | (_, sqlx::Error::ColumnDecode { .. } | sqlx::Error::Decode(_)) => {
             StoreError::Corrupt(error.to_string())

@@ -92,17 +92,13 @@ pub(crate) fn read_only_error(path: &Path) -> StoreError {
     ))
 }
 
-/// The text of the error for another program's file. The number is [`APPLICATION_ID`], which a dump leaves out.
-pub(crate) const FOREIGN_FILE: &str = "it is not a database of this service. If it was loaded from the `.dump` of one, \
-                                       run `PRAGMA application_id = 1382120058;` on it";
-
 /// Rejects a file that is not a complete database of this service, before SQLite can modify it.
 pub(super) fn validate_database_file(path: &Path) -> Result<(), StoreError> {
     if is_blank(path) {
-        return Err(StoreError::Corrupt("it is not a database of this service: it is empty".to_owned()));
+        return Err(StoreError::Unrecognised("it is not a database of this service: it is empty".to_owned()));
     }
     if !may_be_razz_database(path)? {
-        return Err(StoreError::Corrupt(FOREIGN_FILE.to_owned()));
+        return Err(StoreError::ForeignDatabase);
     }
     check_not_truncated(path)
 }
@@ -160,7 +156,7 @@ async fn inspect_schema(conn: &mut SqliteConnection) -> Result<(Schema, Migrator
         return Ok((Schema::Older, migrations::sqlite_migrator(&[])));
     }
     if id != APPLICATION_ID {
-        return Err(StoreError::Corrupt(FOREIGN_FILE.to_owned()));
+        return Err(StoreError::ForeignDatabase);
     }
 
     let checksums = sqlx::query_as(migrations::SELECT_CHECKSUMS).fetch_all(&mut *conn).await.map_err(to_store_error)?;
@@ -174,7 +170,7 @@ async fn inspect_schema(conn: &mut SqliteConnection) -> Result<(Schema, Migrator
             return Err(StoreError::NewerFormat { found: *version, known: migrations::newest_version(&migrator) });
         };
         if *known.checksum != **checksum {
-            return Err(StoreError::Corrupt(MigrateError::VersionMismatch(*version).to_string()));
+            return Err(StoreError::Unrecognised(MigrateError::VersionMismatch(*version).to_string()));
         }
     }
 
@@ -188,7 +184,7 @@ pub(super) async fn migrate(conn: &mut SqliteConnection) -> Result<(), StoreErro
     match migrator.run_direct(None, conn, false).await {
         Ok(()) => Ok(()),
         Err(MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _)) => Err(to_store_error(error)),
-        Err(error) => Err(StoreError::Corrupt(error.to_string())),
+        Err(error) => Err(StoreError::Unrecognised(error.to_string())),
     }
 }
 

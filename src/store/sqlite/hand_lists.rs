@@ -8,7 +8,7 @@ use sqlx::query_as;
 
 use super::SqliteStore;
 use crate::engine::{Currency, PlayerId};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::{ChainedRecord, Hash, Micros, Seq};
 use crate::store::hand_lists::group_by_hand;
 use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
@@ -95,7 +95,7 @@ impl HandIndexes for SqliteStore {
         self.read_list_page(query_as(sql).bind(currency.as_str()).bind(at).bind(id).bind(limit)).await
     }
 
-    async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
+    async fn tables_of_wallet(&self, wallet: &WalletKey, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
         let sql = "SELECT table_id FROM wallet_records WHERE player = ? AND table_id < ? \
                    ORDER BY table_id DESC LIMIT ?";
         // A 17-byte value sorts after every 16-byte ID.

@@ -65,7 +65,7 @@ pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: 
         TransferScope::Table(_) => ("table_id = ?2", "table_seq"),
     };
     let (player, table) = match &query.of {
-        TransferScope::Wallet { player, table } => (Some(player.clone()), *table),
+        TransferScope::Wallet { key, table } => (Some(key.clone()), *table),
         TransferScope::Table(table) => (None, Some(*table)),
     };
 

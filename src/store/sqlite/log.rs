@@ -63,7 +63,7 @@ impl LogStore for SqliteStore {
         let subject_to_json = |subject: &Subject| match subject {
             Subject::Hand { .. } => json!([]),
             Subject::Table { table, seq } => json!([hex::encode(table.0), null, to_bigint(seq.0)]),
-            Subject::Wallet { player, seq } => json!([null, hex::encode(player.as_str()), to_bigint(seq.0)]),
+            Subject::Wallet { key, seq } => json!([null, hex::encode(key.as_str()), to_bigint(seq.0)]),
         };
         let requested = subjects.iter().map(subject_to_json).collect::<Value>().to_string();
         decode_linked_records(

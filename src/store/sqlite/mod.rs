@@ -46,17 +46,16 @@ use tokio::sync::{Mutex, mpsc};
 
 use super::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
 use super::{
-    Commit, Epoch, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row,
-    SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
+    Commit, Epoch, ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row, SealedDeck,
+    Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
-use crate::engine::PlayerId;
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::os::{self, TempFolder};
 use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
 use crate::world::World;
 pub(crate) use backup::{BackupSummary, back_up};
 use connection::Connection;
-pub(crate) use file::{FOREIGN_FILE, JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
+pub(crate) use file::{JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
 pub(crate) use lock::has_writer;
 pub(crate) use read_only::has_foreign_wal;
 use rows::{EPOCH, idle_duration};
@@ -91,7 +90,7 @@ impl SqliteStore {
     ///
     /// # Errors
     /// Returns `Held` if another process is writing to the file, `NewerFormat` if a newer version wrote it, `Unusable`
-    /// if it predates 0.1.0, `Corrupt` if it is not a database of this service, and `Unreachable` if it cannot be read
+    /// if it predates 0.1.0, `ForeignDatabase` or `Unrecognised` if it is not ours, and `Unreachable` if it cannot be read
     /// or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
         SqliteStore::from_connection(Box::pin(Connection::open_writer(path)).await?).await
@@ -100,7 +99,7 @@ impl SqliteStore {
     /// Opens an existing database. A file that is not a database of this service is left unchanged.
     ///
     /// # Errors
-    /// The same as [`SqliteStore::open`], and `Corrupt` if the file is empty.
+    /// The same as [`SqliteStore::open`], and `Unrecognised` if the file is empty.
     pub async fn open_existing(path: &Path) -> Result<SqliteStore, StoreError> {
         file::validate_database_file(path)?;
         SqliteStore::open(path).await
@@ -239,10 +238,10 @@ impl Store for SqliteStore {
         Ok(row.map(|(hand,)| hand))
     }
 
-    async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
-        let query = query_as("SELECT * FROM wallets WHERE player = ?").bind(player.as_str());
+    async fn wallet(&self, wallet_key: &WalletKey) -> Result<(Epoch, StoredWallet), StoreError> {
+        let query = query_as("SELECT * FROM wallets WHERE player = ?").bind(wallet_key.as_str());
         let wallet = self.connection.lock().await.fetch_rows(query).await?.pop();
-        Ok((EPOCH, wallet.unwrap_or_else(|| StoredWallet { player: player.clone(), tip: Tip::default(), balance: 0 })))
+        Ok((EPOCH, wallet.unwrap_or_else(|| StoredWallet { key: wallet_key.clone(), tip: Tip::default(), balance: 0 })))
     }
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
@@ -251,10 +250,10 @@ impl Store for SqliteStore {
         Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
+    async fn wallet_request(&self, wallet: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         let sql = "SELECT * FROM wallet_records \
-                   WHERE player = ? AND actor = ? AND request_id = ? AND table_id IS NULL";
-        let query = query_as(sql).bind(player.as_str()).bind(&key.actor).bind(&key.id);
+                   WHERE wallet = ? AND actor = ? AND request_id = ? AND table_id IS NULL";
+        let query = query_as(sql).bind(wallet.as_str()).bind(&key.actor).bind(&key.id);
         Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }
 
@@ -339,11 +338,7 @@ impl Store for SqliteStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts::for_sql_store(self)
-    }
-
-    fn log(&self) -> Option<&dyn LogStore> {
-        Some(self)
+        Parts::required(self)
     }
 
     async fn close(&self) {

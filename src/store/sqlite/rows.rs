@@ -6,7 +6,7 @@ use sqlx::sqlite::SqliteRow;
 use sqlx::{FromRow, Row as _};
 
 use crate::engine::{Chips, PerSeat, PlayerId, Seat, TableChips};
-use crate::ledger::{TableId, Transfer, TransferKind};
+use crate::ledger::{TableId, Transfer, TransferKind, WalletKey};
 use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
 use crate::store::{
     Epoch, LatestHand, ListedTable, Position, RequestKey, Row, SealedDeck, StoreError, StoredRecord, StoredTable,
@@ -28,8 +28,8 @@ fn decode_error(what: &str) -> sqlx::Error {
     sqlx::Error::Decode(what.into())
 }
 
-fn decode_wallet_key(row: &SqliteRow) -> DecodeResult<PlayerId> {
-    PlayerId::from_wallet_key(row.try_get("player")?).ok_or_else(|| decode_error("the key of a wallet is not valid"))
+fn decode_wallet_key(row: &SqliteRow) -> DecodeResult<WalletKey> {
+    WalletKey::parse(row.try_get("player")?).ok_or_else(|| decode_error("the key of a wallet is not valid"))
 }
 
 impl FromRow<'_, SqliteRow> for ChainedRecord {
@@ -75,7 +75,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
 impl FromRow<'_, SqliteRow> for StoredWallet {
     fn from_row(row: &SqliteRow) -> DecodeResult<StoredWallet> {
         let tip = Tip { seq: row.try_get("seq")?, hash: row.try_get("hash")? };
-        Ok(StoredWallet { player: decode_wallet_key(row)?, tip, balance: row.try_get("balance")? })
+        Ok(StoredWallet { key: decode_wallet_key(row)?, tip, balance: row.try_get("balance")? })
     }
 }
 

@@ -6,7 +6,7 @@ use sqlx::sqlite::{SqliteArgumentsBuffer, SqliteTypeInfo, SqliteValueRef};
 use sqlx::{Decode, Encode, Sqlite, Type};
 
 use crate::engine::{Chips, PlayerId};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::{Hash, Micros, Seq};
 
 /// Implements the sqlx traits that store `$type` as `$stored`.
@@ -44,6 +44,7 @@ stored! {
     TableId as Vec<u8>: |id| id.0.to_vec(), |id| id.try_into().ok().map(TableId);
     Hash as Vec<u8>: |hash| hash.0.to_vec(), |hash| hash.try_into().ok().map(Hash);
     PlayerId as String: |player| player.as_str().to_owned(), |player| PlayerId::new(&player);
+    WalletKey as String: |key| key.as_str().to_owned(), |key| WalletKey::parse(&key);
     Chips as i64: |chips| chips.units(), Chips::new;
     Micros as i64: |micros| micros.0, |micros| Some(Micros(micros));
     Seq as i64: |seq| to_integer(seq.0), |seq| u64::try_from(seq).ok().map(Seq);

@@ -7,7 +7,8 @@ use sqlx::sqlite::SqliteArguments;
 use sqlx::{AssertSqlSafe, Sqlite, query_as};
 
 use super::SqliteStore;
-use crate::engine::{Currency, Micros, PlayerId};
+use crate::engine::{Currency, Micros};
+use crate::ledger::WalletKey;
 use crate::store::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
     WalletLists,
@@ -22,7 +23,7 @@ impl WalletLists for SqliteStore {
     async fn list_wallets(
         &self,
         filter: &WalletFilter,
-        after: Option<&PlayerId>,
+        after: Option<&WalletKey>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
         let (condition, value) = match filter {
@@ -36,7 +37,7 @@ impl WalletLists for SqliteStore {
         };
 
         let sql = format!("SELECT * FROM wallets WHERE {condition} AND player > ?2 ORDER BY player LIMIT ?3");
-        let query = query_as(AssertSqlSafe(sql)).bind(value).bind(after.map_or("", PlayerId::as_str));
+        let query = query_as(AssertSqlSafe(sql)).bind(value).bind(after.map_or("", WalletKey::as_str));
         self.read_list_page(query.bind(limit)).await
     }
 

@@ -151,7 +151,7 @@ impl Feed {
             tree.push(leaf);
         }
 
-        let proof = Tiles::new(self.log.log_store()?, head.size, &self.log.recent_tiles).consistency_proof(end).await?;
+        let proof = Tiles::new(self.log.log_store(), head.size, &self.log.recent_tiles).consistency_proof(end).await?;
         if !head.extends(tree.head(), &proof) {
             return Err(LogError::Forked(format!("its head does not cover the leaves {first} to {}", end - 1)));
         }

@@ -8,7 +8,7 @@ use crate::evidence::{Leaf, LeafError, Subject};
 use crate::ledger::{HandId, Seq};
 use crate::record::{ChainedRecord, Hash, Stream, chain};
 use crate::store::{LinkedRecord, Store, StoreError};
-use crate::tlog::{LogError, log_store};
+use crate::tlog::LogError;
 
 /// The stored records for a set of leaves.
 #[derive(Default)]
@@ -59,7 +59,7 @@ async fn read_rows(store: &dyn Store, subjects: &[Subject]) -> Result<Option<Row
             rows.hands.extend(store.records_of(&hands).await?);
         }
         if !others.is_empty() {
-            let records = log_store(store)?.load_subject_records(&others).await?;
+            let records = store.parts().log.load_subject_records(&others).await?;
             rows.others.extend(others.into_iter().zip(records).filter_map(|(subject, found)| Some((subject, found?))));
         }
         Ok(rows)
@@ -89,9 +89,7 @@ async fn read_single_leaf_content(
             Ok(check::decode_hand(table, number, hand, leaf.hash, records))
         }
         Subject::Table { table, .. } => verify_and_decode_record(store, leaf, &Stream::Table(*table), rows).await,
-        Subject::Wallet { player, .. } => {
-            verify_and_decode_record(store, leaf, &Stream::Wallet(player.clone()), rows).await
-        }
+        Subject::Wallet { key, .. } => verify_and_decode_record(store, leaf, &Stream::Wallet(key.clone()), rows).await,
     }
 }
 
@@ -119,7 +117,7 @@ async fn previous_logged_hashes(store: &dyn Store, subject: &Subject) -> Result<
     if let Subject::Table { seq, .. } | Subject::Wallet { seq, .. } = &mut before {
         *seq = Seq(seq.0.saturating_sub(1));
     }
-    let found = match log_store(store)?.find_leaves(&before).await {
+    let found = match store.parts().log.find_leaves(&before).await {
         Err(StoreError::Corrupt(_)) => Vec::new(),
         found => found?,
     };

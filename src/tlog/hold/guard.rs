@@ -15,7 +15,6 @@ use super::witness::{Witness, has_lost, read_first_leaf};
 use crate::evidence::Head;
 use crate::store::stamps::{Instance, StampStore, Stamps};
 use crate::store::{Epoch, Store, StoreError};
-use crate::tlog::log_store;
 use crate::world::Stopwatch;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -122,7 +121,9 @@ impl Guard {
             }
 
             // Outages are reported elsewhere.
-            let error = result.err().filter(|error| matches!(error, StoreError::Unusable(_) | StoreError::Corrupt(_)));
+            let error = result.err().filter(|error| {
+                matches!(error, StoreError::Unusable(_) | StoreError::Corrupt(_) | StoreError::RejectedChange(_))
+            });
             if let Some(error) = error.as_ref().filter(|_| !has_failed) {
                 tracing::warn!(%error, "this dealer cannot read or write the stamps, which say whether it may serve");
             }
@@ -143,7 +144,7 @@ impl Guard {
             return Some(witness);
         }
 
-        let first_leaf = read_first_leaf(log_store(&*self.store).ok()?).await.unwrap_or_default();
+        let first_leaf = read_first_leaf(self.store.parts().log).await.unwrap_or_default();
         let mut memory = self.memory.lock();
         memory.witness.as_mut()?.first_leaf = first_leaf;
         memory.witness.clone()
@@ -165,14 +166,10 @@ impl Guard {
         self.apply(&inspection).map(drop)
     }
 
-    fn stamp_store(&self) -> Result<&dyn StampStore, StoreError> {
-        self.store.parts().stamps.ok_or_else(|| StoreError::Unusable("this store has no stamps".to_owned()))
-    }
-
     /// Returns the instance that has passed, unless statements may reach another one now.
     fn accepted_instance(&self) -> Option<Instance> {
         let (instance, since) = self.memory.lock().accepted?;
-        (!self.stamp_store().ok()?.may_have_left(instance, since)).then_some(instance)
+        (!self.store.parts().stamps.may_have_left(instance, since)).then_some(instance)
     }
 
     async fn check_for_caller(&self) -> Result<Instance, StoreError> {
@@ -189,7 +186,7 @@ impl Guard {
 
         let began = Stopwatch::start();
         let result = async {
-            let instance = self.stamp_store()?.read_instance().await?;
+            let instance = self.store.parts().stamps.read_instance().await?;
             if let Some((_, since)) = self.memory.lock().accepted.as_mut().filter(|(known, _)| *known == instance) {
                 *since = began;
                 return Ok(instance);
@@ -202,7 +199,7 @@ impl Guard {
     /// Reads the stamps, applies the verdict, and stores it.
     async fn poll(&self) -> Result<(), StoreError> {
         let began = Stopwatch::start();
-        let stamps = self.stamp_store()?.read_stamps().await?;
+        let stamps = self.store.parts().stamps.read_stamps().await?;
         let (accepted, served) = {
             let memory = self.memory.lock();
             (memory.accepted.map(|(instance, _)| instance), memory.served)
@@ -226,7 +223,7 @@ impl Guard {
             let memory = self.memory.lock();
             (memory.witness.clone(), memory.served)
         };
-        let store = self.stamp_store()?;
+        let store = self.store.parts().stamps;
         let stamps = store.read_stamps().await?;
 
         let comparison = match witness {
@@ -245,7 +242,7 @@ impl Guard {
     }
 
     async fn read_log_facts(&self, witness: &Witness) -> Result<LogFacts, StoreError> {
-        let store = log_store(&*self.store)?;
+        let store = self.store.parts().log;
         let (is_empty, has_lost_head) = match store.read_log_state().await {
             // A damaged log proves nothing.
             Err(StoreError::Corrupt(_)) => (false, false),
@@ -289,7 +286,8 @@ impl Guard {
         let is_first_primary = is_primary && !served.has_had_primary;
         served.has_had_primary |= is_primary;
 
-        if is_first_primary && let Ok(store) = self.stamp_store() {
+        if is_first_primary {
+            let store = self.store.parts().stamps;
             let kept = memory.witness.take().filter(|_| *comparison == Comparison::Extends).unwrap_or_default();
             memory.witness = Some(Witness { address: store.address(), release: stamps.last_release(), ..kept });
         }
@@ -299,9 +297,9 @@ impl Guard {
     /// wrong setting cannot stop the room.
     async fn store_verdict(&self, Inspection { stamps, hold, .. }: &Inspection) -> Result<(), StoreError> {
         match hold {
-            None if stamps.needs_stamp => self.stamp_store()?.add_stamp(stamps, None).await,
+            None if stamps.needs_stamp => self.store.parts().stamps.add_stamp(stamps, None).await,
             Some(Hold::Lost(cause)) if stamps.lost.is_none() => {
-                self.stamp_store()?.add_stamp(stamps, Some(cause)).await
+                self.store.parts().stamps.add_stamp(stamps, Some(cause)).await
             }
             _ => Ok(()),
         }

@@ -6,6 +6,7 @@ use razz_dealer::internal::ledger::{HandId, TableId};
 use razz_dealer::internal::record::{ChainedRecord, HandRecord, Stream, TableRecord, Tip, WalletRecord};
 use razz_dealer::internal::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
 use support::fuzz::split_records;
+use support::wallet_of;
 
 use super::super::laws::chips_in_play;
 
@@ -34,9 +35,10 @@ pub fn records(data: &[u8]) {
     }
 
     let player = PlayerId::new("lucja-7").expect("an id");
-    let mut wallet = PlayedWallet::empty(player.clone());
-    let _ =
-        chain_records(&Stream::Wallet(player), &records).iter().try_for_each(|record| wallet.take(record).map(drop));
+    let mut wallet = PlayedWallet::empty(wallet_of(&player));
+    let _ = chain_records(&Stream::Wallet(wallet_of(&player)), &records)
+        .iter()
+        .try_for_each(|record| wallet.take(record).map(drop));
 }
 
 /// Checks that a record which decodes is unchanged after it is encoded and decoded again.

@@ -6,6 +6,7 @@ use std::process::Command;
 
 use chacha20::ChaCha20Rng;
 use chacha20::rand_core::SeedableRng;
+use razz_dealer::internal::encoding;
 use razz_dealer::internal::evidence::ProofFile;
 use razz_dealer::internal::fairness::{HandRef, Seed};
 use razz_dealer::internal::world::World;
@@ -132,7 +133,7 @@ fn agreed_verdicts(files: &[Vec<u8>]) -> Vec<String> {
     assert_eq!(python.len(), files.len());
 
     for (file, python) in files.iter().zip(&python) {
-        let ours = str::from_utf8(file).map_or("UNREADABLE", file_verdict);
+        let ours = encoding::decode(file).strict().map_or("UNREADABLE", |text| file_verdict(&text));
         assert_eq!(ours, python, "{}", preview(file));
     }
     python

@@ -8,6 +8,7 @@ use razz_dealer::internal::record::{
     ChainedRecord, FORMAT, HandRecord, Hash, Seq, Stream, TableRecord, Tip, WalletRecord, chain,
 };
 use razz_dealer::internal::replay::{InvalidRecord, PlayedHand, PlayedTable, PlayedWallet};
+use support::wallet_of;
 
 use super::random_play::{TABLE, TableHistory, player, seal_stream};
 use super::{golden, random_play};
@@ -40,7 +41,7 @@ fn chain_hash_depends_on_every_input() {
     let streams = [
         &hand,
         &Stream::Table(razz_dealer::internal::ledger::TableId([b'x'; 16])),
-        &Stream::Wallet(player(&"x".repeat(16))),
+        &Stream::Wallet(wallet_of(&player(&"x".repeat(16)))),
     ];
 
     // Vary one input at a time: the kind of stream, the record, the previous hash, the ID and the sequence number.
@@ -67,7 +68,8 @@ fn chain_hash_depends_on_every_input() {
     assert_eq!(different.len(), hashes.len());
 
     // The hash also covers where the ID ends. Both inputs concatenate to the bytes "ab", seven zeros and a one.
-    let wallet = |id: &str, seq: u64, bytes: &[u8]| chain(previous, &Stream::Wallet(player(id)), Seq(seq), bytes);
+    let wallet =
+        |id: &str, seq: u64, bytes: &[u8]| chain(previous, &Stream::Wallet(wallet_of(&player(id))), Seq(seq), bytes);
     assert_ne!(wallet("a", u64::from(b'b') << 56, &[1]), wallet("ab", 1, &[]));
 }
 
@@ -100,7 +102,7 @@ fn replay_stream(history: &TableHistory, stream: &Stream, records: &[ChainedReco
 #[test]
 fn replay_tells_a_newer_format_from_damage() {
     let history = TableHistory::generate(6);
-    for stream in [Stream::Hand(HandId([1; 16])), Stream::Table(TABLE), Stream::Wallet(player("ann"))] {
+    for stream in [Stream::Hand(HandId([1; 16])), Stream::Table(TABLE), Stream::Wallet(support::wallet_key("ann"))] {
         for (format, newer) in [(FORMAT, None), (FORMAT + 1, Some(FORMAT + 1))] {
             // The byte 8 is the protobuf tag of the format. In a known format, a record with no other field is damaged.
             let only_the_format = vec![8, u8::try_from(format).expect("one byte")];
@@ -128,8 +130,8 @@ fn replay_detects_changed_removed_moved_and_added_records() {
             history.records.iter().map(TableRecord::encode).collect(),
         ),
         (
-            Stream::Wallet(player("lucja-7")),
-            Stream::Wallet(player("lucja-8")),
+            Stream::Wallet(support::wallet_key("lucja-7")),
+            Stream::Wallet(support::wallet_key("lucja-8")),
             random_play::wallet_history().iter().map(WalletRecord::encode).collect(),
         ),
     ];

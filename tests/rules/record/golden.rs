@@ -85,7 +85,7 @@ pub fn all() -> [(Record, Stream, ExpectedEncoding); 4] {
         (Record::Hand(opening()), Stream::Hand(HAND), OPENING),
         (Record::Hand(action()), Stream::Hand(HAND), ACTION),
         (Record::Table(Box::new(departure())), Stream::Table(TABLE), DEPARTURE),
-        (Record::Wallet(buy_in()), Stream::Wallet(player("lucja-7")), BUY_IN),
+        (Record::Wallet(buy_in()), Stream::Wallet(support::wallet_key("lucja-7")), BUY_IN),
     ]
 }
 
@@ -200,7 +200,7 @@ pub fn buy_in() -> WalletRecord {
     let trace = "00-0af7-b7ad-01".into();
     WalletRecord {
         origin: Origin { at: Micros(-5), actor: "dealer".into(), trace, ..origin() },
-        transfer: Transfer::for_wallet(&player("lucja-7"), chips(500), kind),
+        transfer: Transfer::for_wallet(&support::wallet_key("lucja-7"), chips(500), kind),
         balance: razz_dealer::internal::engine::Chips::MAX,
     }
 }

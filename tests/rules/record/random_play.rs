@@ -143,11 +143,13 @@ impl TableHistory {
             hand: 1,
             auditor: "board".into(),
             reason: "a complaint".into(),
+            quiet: false,
         });
-        history.apply_command(&TableCommand::OpenDeckQuietly {
+        history.apply_command(&TableCommand::OpenDeck {
             hand: 1,
             auditor: "board".into(),
             reason: "a suspect".into(),
+            quiet: true,
         });
 
         if !history.table.chips().rake.is_zero() {
@@ -271,7 +273,7 @@ pub fn wallet_history() -> Vec<WalletRecord> {
 
     let mut balance = Chips::ZERO;
     let record = |(kind, chips)| {
-        let transfer = Transfer::for_wallet(&player("lucja-7"), chips, kind);
+        let transfer = Transfer::for_wallet(&support::wallet_key("lucja-7"), chips, kind);
         balance = transfer.balance_after(balance).expect("enough chips");
         let origin = Origin { trace: "00-0af7-b7ad-01".into(), ..origin("w") };
         WalletRecord { origin, transfer, balance }

@@ -8,15 +8,17 @@ use tonic::Status;
 
 #[test]
 fn rare_errors_have_machine_readable_metadata() {
-    let detached = || "a partition of 2027-01 is missing: attach or restore it".to_owned();
+    let detached = || DealerError::from(StoreError::MissingMonth("2027-01".to_owned()));
+    let missing_month = Some("2027-01".to_owned());
     let crowded = |crowd| DealerError::Crowded { crowd, limit: 1 };
     // Each case has an error, a metadata key and its expected value.
     let cases = [
-        (StoreError::Corrupt(detached()).into(), "missingMonth", Some("2027-01")),
-        (DealerError::DeckUnreadable { hand: 1, why: detached() }, "missingMonth", Some("2027-01")),
+        (detached(), "missingMonth", Some("2027-01")),
+        (DealerError::DeckUnreadable { hand: 1, why: String::new(), missing_month }, "missingMonth", Some("2027-01")),
         (DealerError::Corrupt("a wrong hash".to_owned()), "missingMonth", None),
         (DealerError::Busy.after_commit(), "committed", Some("true")),
-        (DealerError::Corrupt(detached()).after_commit(), "committed", Some("true")),
+        (detached().after_commit(), "committed", Some("true")),
+        (detached().after_commit(), "missingMonth", Some("2027-01")),
         (StoreError::OutcomeUnknown.into(), "committed", None),
         (crowded(LimitKind::Reconciliations), "cause", Some("RECONCILE_RUNNING")),
         (crowded(LimitKind::Reads), "cause", None),

@@ -1,6 +1,5 @@
 //! Tests wallets in several currencies, and the references of deposits and withdrawals.
 
-use razz_dealer::internal::audit::reconcile;
 use razz_dealer::pb;
 use support::database::run;
 use support::requests::{
@@ -274,7 +273,7 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
 
 async fn stop_and_reconcile(server: TestServer) {
     let store = server.stop_server().await;
-    let findings = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings;
+    let findings = support::audits::reconcile(&*store, None).await.findings;
     assert_eq!(findings, []);
     store.close().await;
 }

@@ -8,6 +8,7 @@ use razz_dealer::internal::engine::{DeckOrigin, Event, TableCommand, Viewer};
 use razz_dealer::internal::record::HandRecord;
 use razz_dealer::internal::world::World;
 use support::test_dealer::{TABLE, TestDb, chips, context, player, sealing_key, seat, settings};
+use support::wallet_of;
 
 #[tokio::test]
 async fn deal_fails_until_entropy_is_available() {
@@ -17,7 +18,7 @@ async fn deal_fails_until_entropy_is_available() {
     let dealer = dealer_with(World::without_entropy());
     dealer.create_table(TABLE, settings().into(), &context()).await.expect("a table needs none");
     for number in 1..=2 {
-        dealer.deposit(player(number), chips(50), &context()).await.expect("a deposit");
+        dealer.deposit(wallet_of(&player(number)), chips(50), &context()).await.expect("a deposit");
         let sit = TableCommand::TakeSeat { seat: Some(seat(number)), player: player(number), chips: chips(50) };
         dealer.change_table(TABLE, sit, &context()).await.expect("a seat");
     }

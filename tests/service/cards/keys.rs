@@ -47,7 +47,7 @@ fn check_keys(args: &[&str], code: i32, expected: &str) -> String {
 
 fn expect_unreadable(result: Result<razz_dealer::internal::dealer::HandResponse, DealerError>) -> String {
     match result {
-        Err(DealerError::DeckUnreadable { hand: 1, why }) => why,
+        Err(DealerError::DeckUnreadable { hand: 1, why, .. }) => why,
         other => panic!("{other:?}"),
     }
 }

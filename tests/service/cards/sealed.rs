@@ -226,7 +226,7 @@ fn assert_same_exit_codes(args: &[&str; 8]) {
         (format!("{key}\r\n"), 0),
         (format!(" {key}"), 0),
         (format!("\u{feff}{key}"), 0),
-        (key.chars().flat_map(|digit| [digit, '\0']).collect(), 0),
+        (key.chars().flat_map(|digit| [digit, '\0']).collect(), 2),
         (format!("{key}00"), 2),
         (hex(&[0xab; 32]).to_uppercase(), 2),
         (hex(&[0xab; 32]), 1),

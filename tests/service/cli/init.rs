@@ -152,7 +152,7 @@ async fn second_init_changes_nothing(db: &TestDb) {
     dir.init(&[], 2, "is missing: restore it from a backup");
     fs::remove_file(dir.path("razz.toml")).expect("lost");
     dir.init(&[], 2, "already in use");
-    assert_eq!(db.store().await.log().expect("a log").read_log_state().await.expect("its state").checkpoint, None);
+    assert_eq!(db.store().await.parts().log.read_log_state().await.expect("its state").checkpoint, None);
 }
 
 async fn init_rejects_database_in_use(db: &TestDb) {

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use razz_dealer::internal::trust::crypto_provider;
 use razz_dealer::pb;
 use razz_dealer::pb::server_service_client::ServerServiceClient;
 use ring::rand::SystemRandom;
@@ -16,9 +17,9 @@ use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
-use tokio_rustls::rustls::{ServerConfig, crypto};
 use tonic::{Request, Status};
 
 use super::tokens::{base64, build_jwt};
@@ -90,7 +91,7 @@ impl Provider {
     pub async fn start_in(folder: TempDir) -> Provider {
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
-        let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+        let tls = ServerConfig::builder_with_provider(crypto_provider());
         let tls = tls.with_safe_default_protocol_versions().expect("TLS").with_no_client_auth();
         let tls = TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).expect("TLS")));
 

@@ -12,6 +12,7 @@ use razz_dealer::internal::tlog::{Log, LogError};
 use sqlx::{Connection, Executor, PgConnection};
 use support::database::{run, tamper};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, settings};
+use support::wallet_of;
 use support::witness::{KEY, LogSnapshot};
 
 support::on_both_stores! {
@@ -29,7 +30,7 @@ async fn latest_checkpoint(log: &Log) -> Checkpoint {
 }
 
 async fn make_deposit(dealer: &TestDealer) {
-    dealer.dealer.deposit(player(1), chips(5), &context()).await.expect("play goes on");
+    dealer.dealer.deposit(wallet_of(&player(1)), chips(5), &context()).await.expect("play goes on");
 }
 
 async fn read_logged(db: &TestDb) -> LogSnapshot {
@@ -75,7 +76,8 @@ async fn each_log_entry_has_one_leaf_and_valid_proof(db: &TestDb) {
 const LEAF_COUNT: u64 = 66_000;
 
 async fn proofs_verify_across_three_tile_levels(db: &TestDb) {
-    let leaf = |seq| Leaf { subject: Subject::Wallet { player: player(1), seq: Seq(seq) }, hash: Hash([0; 32]) };
+    let leaf =
+        |seq| Leaf { subject: Subject::Wallet { key: wallet_of(&player(1)), seq: Seq(seq) }, hash: Hash([0; 32]) };
     // The SQL below writes the same leaves as `leaf`, which is much faster than making deposits.
     let insert = |leaf: &str| {
         format!(

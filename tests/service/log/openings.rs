@@ -59,7 +59,7 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
 
     open_deck(&dealer, TABLE, 2, "b").await;
     open_deck(&dealer, OTHER_TABLE, 1, "c").await;
-    let quiet = TableCommand::OpenDeckQuietly { hand: 1, auditor: "Eve".into(), reason: "d".into() };
+    let quiet = TableCommand::OpenDeck { hand: 1, auditor: "Eve".into(), reason: "d".into(), quiet: true };
     let context = RequestContext { caller: "audit-tool".to_owned(), ..context() };
     dealer.dealer.change_table(TABLE, quiet, &context).await.expect("opened");
 

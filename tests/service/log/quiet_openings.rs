@@ -16,7 +16,7 @@ support::on_both_stores! {
 }
 
 fn quiet_opening() -> TableCommand {
-    TableCommand::OpenDeckQuietly { hand: 1, auditor: "board".into(), reason: "collusion".into() }
+    TableCommand::OpenDeck { hand: 1, auditor: "board".into(), reason: "collusion".into(), quiet: true }
 }
 
 async fn open_quietly(dealer: &TestDealer) {

@@ -6,6 +6,7 @@ use razz_dealer::internal::tlog::{Log, LogError};
 use support::command;
 use support::database::{run, tamper};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, sealing_key};
+use support::wallet_of;
 use support::witness::{KEY, start_log};
 
 support::on_both_stores!(log_repair_requires_key_with_new_name);
@@ -25,7 +26,7 @@ async fn run_as_owner(db: &TestDb, sql: &str) {
 
 async fn make_deposits(dealer: &TestDealer, count: u64) {
     for _ in 0..count {
-        dealer.dealer.deposit(player(1), chips(5), &context()).await.expect("play goes on");
+        dealer.dealer.deposit(wallet_of(&player(1)), chips(5), &context()).await.expect("play goes on");
     }
 }
 

@@ -5,9 +5,9 @@ use std::process::Command;
 use std::sync::Arc;
 
 use razz_dealer::internal::client::{Address, Client, Tls};
+use razz_dealer::internal::trust::crypto_provider;
 use support::command::OutputWithTimeout;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
@@ -100,7 +100,7 @@ impl Authority {
     pub fn connector(&self) -> TlsConnector {
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_file(&self.0.certificate).expect("a certificate")).expect("an authority");
-        let config = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+        let config = ClientConfig::builder_with_provider(crypto_provider());
         let config = config.with_safe_default_protocol_versions().expect("versions of TLS");
         let mut config = config.with_root_certificates(roots).with_no_client_auth();
         config.alpn_protocols = vec![b"h2".to_vec()];

@@ -58,7 +58,7 @@ async fn start_with_past(db: &TestDb, now: i64) -> TestServer {
 
     server.dealer.log().catch_up().await.expect("hashed");
     let head = server.dealer.log().subscribe().borrow().head;
-    let reports = server.store.parts().reports.expect("reports");
+    let reports = server.store.parts().reports;
     let cursor = reports.report_cursor().await.expect("a cursor");
     assert_eq!(reports.add_batch(&cursor, head, &past.batch).await, Ok(true));
     server

@@ -6,7 +6,6 @@ use razz_dealer::internal::evidence::Leaf;
 use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use razz_dealer::pb;
 use support::forged_db::Dialect;
-use support::model::player;
 use support::test_server::TestServer;
 
 use super::compare::wait_for_reports;
@@ -65,7 +64,7 @@ async fn audit_reports(db: &mut SignedDb, before: &str, meanwhile: &str) -> Verd
     let findings = report.records.findings.iter().map(ToString::to_string);
     Verdict {
         findings: findings.filter_map(|text| text.strip_suffix(ADVICE).map(without_location)).collect(),
-        warnings: report.warnings.iter().map(|text| without_location(text)).collect(),
+        warnings: report.warnings.iter().map(|warning| without_location(&warning.text)).collect(),
         compared_leaves: report.coverage.report_leaves,
     }
 }
@@ -147,7 +146,7 @@ async fn audit_lists_100_differences_and_counts_the_rest() {
 fn newer_record_sql(db: &SignedDb) -> String {
     let index = HAND_LEAF + 1;
     let record = pb::record::WalletRecord { format: 99, ..Default::default() }.encode_to_vec();
-    let hash = chain(Hash::default(), &Stream::Wallet(player("cy")), Seq(1), &record);
+    let hash = chain(Hash::default(), &Stream::Wallet(support::wallet_key("cy")), Seq(1), &record);
     let leaf = Leaf { hash, ..db.books.leaves[index].clone() }.encode();
     let [record, leaf] = [record, leaf].map(|bytes| Dialect::Sqlite.bytes_literal(&bytes));
     format!(

@@ -19,7 +19,7 @@ use super::room::Room;
 support::on_both_stores!(reports_stay_correct_when_dealer_is_killed_mid_update: slow);
 
 pub fn report_store(store: &dyn Store) -> &dyn ReportStore {
-    store.parts().reports.expect("reports")
+    store.parts().reports
 }
 
 /// Requests a report in the background, which makes the dealer start updating the reports.

@@ -69,7 +69,10 @@ async fn audit(server: &TestServer) -> (Vec<String>, Vec<String>) {
     let first =
         check_since(&*server.store, &scope, Some(&Baselines::default()), Extent::New, None, &mut |_| {}).await.0;
     assert_eq!(first.records.findings, report.records.findings);
-    (report.records.findings.iter().map(ToString::to_string).collect(), report.warnings)
+    (
+        report.records.findings.iter().map(ToString::to_string).collect(),
+        report.warnings.into_iter().map(|warning| warning.text).collect(),
+    )
 }
 
 /// Starts a server whose records have the real time.
@@ -151,7 +154,11 @@ async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
         plant_staff_records(db, records[..count].iter().copied()).await;
         let (report, next) =
             check_since(&*server.store, &Scope::default(), Some(&baselines), Extent::New, None, &mut |_| {}).await;
-        assert_eq!(report.warnings.concat().contains("is before the last check"), is_backdated, "{report:#?}");
+        assert_eq!(
+            report.warnings.iter().any(|warning| warning.text.contains("is before the last check")),
+            is_backdated,
+            "{report:#?}"
+        );
         baselines = next.expect("a whole audit").expect("baselines");
     }
 

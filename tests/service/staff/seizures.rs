@@ -10,6 +10,7 @@ use support::requests::{deposit, fresh_id, player, withdraw};
 use support::test_dealer::{TestDb, TestDealer, sealing_key};
 use support::test_server::TestServer;
 use support::wait::eventually;
+use support::wallet_of;
 use tokio::task::JoinSet;
 
 use super::races::change_schema;
@@ -98,7 +99,7 @@ async fn only_the_specified_request_hash_marks_a_seizure() {
     assert_eq!((imitation.seized, seizure.seized), (false, true));
     let wallet = razz_dealer::internal::engine::PlayerId::new(&player(1)).expect("an ID");
     let key = razz_dealer::internal::store::RequestKey { actor: "platform".to_owned(), id: seizure.request_id };
-    let row = server.store.wallet_request(&wallet, &key).await.expect("read").expect("a row");
+    let row = server.store.wallet_request(&wallet_of(&wallet), &key).await.expect("read").expect("a row");
     assert_eq!(WalletRecord::decode(&row.bytes).expect("a record").origin.request_hash[..], expected.finalize()[..]);
     server.stop().await;
 }

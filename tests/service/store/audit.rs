@@ -72,7 +72,7 @@ pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
         let model = Model::with_players(&*store, number, &[100, 100]).await;
         expected.extend(model.wallets.into_values());
     }
-    expected.sort_by(|one, other| one.player.cmp(&other.player));
+    expected.sort_by(|one, other| one.key.cmp(&other.key));
 
     for limit in 1..=7 {
         let wallets = read_all_pages(
@@ -84,7 +84,7 @@ pub(super) async fn wallets_are_listed_in_player_order(store: SharedStore) {
 
         assert_eq!(wallets.len(), expected.len(), "in pages of {limit}");
         for (stored, expected) in wallets.iter().zip(&expected) {
-            assert_eq!((&stored.player, stored.tip, stored.balance), (&expected.player, expected.tip, 0));
+            assert_eq!((&stored.key, stored.tip, stored.balance), (&expected.key, expected.tip, 0));
         }
     }
 }
@@ -111,5 +111,8 @@ pub(super) async fn large_sums_are_exact(store: SharedStore) {
     callers.join_all().await;
 
     let all = i128::from(WALLETS) * i128::from(Chips::MAX.units());
-    assert_eq!(store.total().await, Ok(Total { deposited: all, in_wallets: all, at_tables: 0 }));
+    assert_eq!(
+        store.parts().log_audit.chip_totals_by_currency().await.expect("totals").remove("").unwrap_or_default(),
+        Total { deposited: all, in_wallets: all, at_tables: 0 }
+    );
 }

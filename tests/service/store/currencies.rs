@@ -1,31 +1,28 @@
 //! Tests that the store keeps chips of different currencies apart.
 
-use razz_dealer::internal::engine::{Currency, PlayerId, TableCommand};
-use razz_dealer::internal::ledger::{HOUSE, TransferKind};
+use razz_dealer::internal::engine::{Currency, TableCommand};
+use razz_dealer::internal::ledger::{HOUSE, TransferKind, WalletKey};
 use razz_dealer::internal::replay::PlayedWallet;
 use razz_dealer::internal::store::{
     Commit, PlayerTransferQuery, Store, StoreError, StoredWallet, TransferCursor, TransferQuery, TransferScope,
     WalletFilter,
 };
 use support::model::{Model, chips, currency, player, request_key, transfer};
+use support::wallet_key;
 
 use super::{SharedStore, assert_matches_model, assert_rejected, read_all_pages};
 
-fn parse_wallet_key(key: &str) -> PlayerId {
-    PlayerId::from_wallet_key(key).expect("a key")
-}
-
 /// Deposits `amount` into the wallet whose key is `wallet`.
-async fn deposit(store: &dyn Store, wallet: &PlayerId, request: &str, amount: i64) {
-    let (epoch, StoredWallet { player, tip, balance }) = store.wallet(wallet).await.expect("a wallet");
-    let before = PlayedWallet { player, tip, balance: chips(balance) };
+async fn deposit(store: &dyn Store, wallet: &WalletKey, request: &str, amount: i64) {
+    let (epoch, StoredWallet { key: player, tip, balance }) = store.wallet(wallet).await.expect("a wallet");
+    let before = PlayedWallet { key: player, tip, balance: chips(balance) };
     let new = transfer(&before, &request_key(request), chips(amount), TransferKind::Deposit);
     store.commit(epoch, Commit::Transfer(Box::new(new))).await.expect("deposited");
 }
 
 async fn list_wallets(store: &dyn Store, filter: &WalletFilter, limit: usize) -> Vec<StoredWallet> {
-    let lists = store.parts().wallet_lists.expect("lists");
-    let key = |wallet: &StoredWallet| wallet.player.clone();
+    let lists = store.parts().wallet_lists;
+    let key = |wallet: &StoredWallet| wallet.key.clone();
     read_all_pages(limit, key, async |after, limit| lists.list_wallets(filter, after.as_ref(), limit).await).await
 }
 
@@ -53,7 +50,7 @@ pub(super) async fn each_currency_balances_separately(store: SharedStore) {
         let in_wallets: i64 = listed.iter().map(|wallet| wallet.balance).sum();
         assert_eq!(in_wallets + model.table.chips().total().units(), deposited, "{currency:?}");
 
-        let (_, house) = store.wallet(&player(HOUSE).wallet_key(&currency)).await.expect("a wallet");
+        let (_, house) = store.wallet(&WalletKey::new(&player(HOUSE), &currency)).await.expect("a wallet");
         assert!(rake > 0 && house.balance == rake, "{house:?} after a rake of {rake}");
 
         let at_table = TransferQuery::all(TransferScope::Table(model.id));
@@ -72,14 +69,15 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
         model.commit(&*store, model.deal("deal")).await.expect("dealt");
         model.play_out(&*store).await;
         model.commit(&*store, model.settle("settle")).await.expect("settled");
-        deposit(&*store, &model.player(1).wallet_key(&currency(other)), "other", 50).await;
+        deposit(&*store, &WalletKey::new(&model.player(1), &currency(other)), "other", 50).await;
 
         for commit in [model.add_chips(1, "a", 5), model.leave(1, "b"), model.change("c", &TableCommand::CollectRake)] {
             // Redirect the command's transfer to the same owner's wallet in the other currency.
             let Commit::Table(mut change) = commit else { panic!("not a change") };
             let moved = change.transfer.take().expect("chips");
-            let (_, found) = store.wallet(&moved.transfer.player.wallet_key(&currency(other))).await.expect("a wallet");
-            let found = PlayedWallet { player: found.player, tip: found.tip, balance: chips(found.balance) };
+            let (_, found) =
+                store.wallet(&WalletKey::new(&moved.transfer.player, &currency(other))).await.expect("a wallet");
+            let found = PlayedWallet { key: found.key, tip: found.tip, balance: chips(found.balance) };
             change.transfer = Some(transfer(&found, &moved.request, moved.transfer.chips, moved.transfer.kind));
             // The commit must fail even if it claims that the table uses the other currency.
             change.currency = currency(other);
@@ -96,7 +94,7 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
     let all = ["an cup", "ann", "ann cup", "ann cup-2", "ann!", "anna cup", "cup", &longest];
     // Request IDs are scoped to a wallet, so all deposits can use the same ID.
     for key in all {
-        deposit(&*store, &parse_wallet_key(key), "first", 5).await;
+        deposit(&*store, &wallet_key(key), "first", 5).await;
     }
 
     // Each case has a filter, and the keys that it finds. `%` and `_` must not act as SQL wildcards.
@@ -107,17 +105,17 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
         (WalletFilter::Currency(Currency::default()), &["ann", "ann!", "cup"]),
         (WalletFilter::Currency(currency("cup")), &["an cup", "ann cup", "anna cup"]),
         (WalletFilter::Currency(currency("cu_")), &[]),
-        (WalletFilter::Key(parse_wallet_key("ann cup")), &["ann cup"]),
-        (WalletFilter::Key(parse_wallet_key("anna")), &[]),
+        (WalletFilter::Key(wallet_key("ann cup")), &["ann cup"]),
+        (WalletFilter::Key(wallet_key("anna")), &[]),
     ];
 
     for (filter, expected) in cases {
         for limit in [1, 3] {
             let mut found: Vec<_> =
-                list_wallets(&*store, &filter, limit).await.into_iter().map(|one| one.player).collect();
+                list_wallets(&*store, &filter, limit).await.into_iter().map(|one| one.key).collect();
             found.sort();
 
-            assert_eq!(found.iter().map(PlayerId::as_str).collect::<Vec<_>>(), expected, "{filter:?}");
+            assert_eq!(found.iter().map(WalletKey::as_str).collect::<Vec<_>>(), expected, "{filter:?}");
         }
     }
 }
@@ -125,12 +123,12 @@ pub(super) async fn wallets_are_listed_by_owner_and_by_currency(store: SharedSto
 pub(super) async fn owner_transfers_are_listed_by_time_across_currencies(store: SharedStore) {
     // The amounts 1 to 7 identify the deposits. Deposits 3 and 6 belong to players with similar IDs.
     for (amount, key) in (1..).zip(["ann play", "ann", "anna", "ann cup", "ann", "ann! cup", "ann play"]) {
-        deposit(&*store, &parse_wallet_key(key), &amount.to_string(), amount).await;
+        deposit(&*store, &wallet_key(key), &amount.to_string(), amount).await;
         // Give each transfer a distinct timestamp. SQLite's clock has millisecond resolution.
         tokio::time::sleep(std::time::Duration::from_millis(2)).await;
     }
 
-    let lists = store.parts().wallet_lists.expect("lists");
+    let lists = store.parts().wallet_lists;
     let all = PlayerTransferQuery { owner: player("ann"), from: None, until: None, oldest_first: true };
     let listed = lists.player_transfers(&all, None, 9).await.expect("transfers");
     let time = |index: usize| Some(listed[index].stored.stored_at);

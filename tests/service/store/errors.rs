@@ -7,7 +7,7 @@ use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use support::database::{Database, run};
 use support::fleet::Fleet;
-use support::model::{Model, player};
+use support::model::Model;
 use support::requests::deposit;
 use tonic::Code;
 
@@ -65,7 +65,7 @@ async fn only_damage_is_called_damage() {
         let update = format!("UPDATE fault SET code = '{code}'");
         sqlx::raw_sql(AssertSqlSafe(update)).execute(&mut owner).await.expect("a code");
 
-        let error = store.wallet(&player("ann")).await.expect_err(code);
+        let error = store.wallet(&support::wallet_key("ann")).await.expect_err(code);
 
         let is_damage = DAMAGE.contains(&code);
         let is_unstorable_text = ["22021", "22P05"].contains(&code);
@@ -126,7 +126,7 @@ async fn read_is_repeated_after_a_conflict() {
     let store = database.store().await;
     run(&database.owner_url(), &format!("{FAILING_WALLETS}; UPDATE fault SET last = 1")).await;
 
-    store.wallet(&player("ann")).await.expect("the second attempt");
+    store.wallet(&support::wallet_key("ann")).await.expect("the second attempt");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use razz_dealer::internal::engine::{PlayerId, Settings, Stakes, TableCommand, TableSettings};
-use razz_dealer::internal::ledger::{TableId, TransferKind};
+use razz_dealer::internal::ledger::{TableId, TransferKind, WalletKey};
 use razz_dealer::internal::record::Micros;
 use razz_dealer::internal::replay::{PlayedTable, PlayedWallet};
 use razz_dealer::internal::store::{Commit, ListedTable, LobbyFilter, Row, Store};
 use support::model::{Model, chips, player, request_key, seat, settings, transfer};
+use support::wallet_of;
 use tokio::task::JoinSet;
 
 use super::{SharedStore, read_all_pages};
@@ -38,7 +39,7 @@ const TABLES: [ExpectedTable; 7] = [
 
 impl ExpectedTable {
     /// Creates the table in `store`. `wallets` carries the players' wallets from one table to the next.
-    async fn create(&self, store: &dyn Store, wallets: &mut BTreeMap<PlayerId, PlayedWallet>) {
+    async fn create(&self, store: &dyn Store, wallets: &mut BTreeMap<WalletKey, PlayedWallet>) {
         let mut model = Model::new(store, self.number).await;
         model.wallets = std::mem::take(wallets);
         model.commit(store, model.create("create")).await.expect("created");
@@ -76,7 +77,7 @@ pub(super) async fn seat_player(store: &dyn Store, model: &mut Model, number: u8
     let player = player(name);
     let amount = chips(100);
     let request = request_key(&format!("for table {}", model.id));
-    let deposit = transfer(&model.wallet(&player), &request, amount, TransferKind::Deposit);
+    let deposit = transfer(&model.wallet(&wallet_of(&player)), &request, amount, TransferKind::Deposit);
     model.commit(store, Commit::Transfer(Box::new(deposit))).await.expect("deposited");
     let take = TableCommand::TakeSeat { seat: Some(seat(number)), player, chips: amount };
     model.commit(store, model.change(name, &take)).await.expect("seated");

@@ -2,14 +2,18 @@
 
 use razz_dealer::internal::engine::{Chips, TableCommand};
 use razz_dealer::internal::store::{Commit, Store, StoreError, Total};
-use support::model::{Model, chips, player};
+use support::model::{Model, chips};
+use support::wallet_of;
 
 use super::{SharedStore, assert_matches_model, assert_rejected};
 
 /// Checks that all `deposited` chips are accounted for: `in_wallets` of them in wallets, and the rest at tables.
 async fn assert_totals(store: &dyn Store, model: &Model, deposited: i128, in_wallets: i128) {
     assert_matches_model(store, model).await;
-    assert_eq!(store.total().await, Ok(Total { deposited, in_wallets, at_tables: deposited - in_wallets }));
+    assert_eq!(
+        store.parts().log_audit.chip_totals_by_currency().await.expect("totals").remove("").unwrap_or_default(),
+        Total { deposited, in_wallets, at_tables: deposited - in_wallets }
+    );
 }
 
 pub(super) async fn transfers_and_hands_conserve_chips(store: SharedStore) {
@@ -113,13 +117,13 @@ pub(super) async fn cash_out_to_another_players_wallet_is_rejected(store: Shared
     let Commit::Table(mut theft) = model.leave(1, "leave") else { panic!("not a change") };
     let mut moved = theft.transfer.take().expect("chips");
     moved.transfer.player = model.player(3);
-    let wallet = model.wallet(&model.player(3));
+    let wallet = model.wallet(&wallet_of(&model.player(3)));
     moved = support::model::transfer(&wallet, &moved.request, moved.transfer.chips, moved.transfer.kind);
     theft.transfer = Some(moved);
 
     let error = assert_rejected(&*store, &model, Commit::Table(theft)).await;
 
     assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
-    let (_, thief) = store.wallet(&player("p3-of-1")).await.expect("a wallet");
+    let (_, thief) = store.wallet(&support::wallet_key("p3-of-1")).await.expect("a wallet");
     assert_eq!(thief.balance, 100);
 }

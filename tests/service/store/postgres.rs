@@ -8,6 +8,7 @@ use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use sqlx::{Connection as _, PgConnection};
 use support::database::Database;
 use support::wait::eventually;
+use support::wallet_of;
 
 use super::SharedStore;
 
@@ -51,7 +52,7 @@ async fn cancelled_read_keeps_its_connection() {
     let settings = PostgresSettings { connections: 1, pooler: true, ..PostgresSettings::new(&database.dealer_url()) };
     let store = PostgresStore::open(settings).await.expect("a store");
     let ann = PlayerId::new("ann").expect("a name");
-    store.wallet(&ann).await.expect("a wallet");
+    store.wallet(&wallet_of(&ann)).await.expect("a wallet");
 
     let mut owner = PgConnection::connect(&database.owner_url()).await.expect("a connection");
     let sessions = "SELECT array_agg(pid ORDER BY pid) FROM pg_stat_activity WHERE datname = $1 AND usename = 'dealer'";
@@ -59,10 +60,10 @@ async fn cancelled_read_keeps_its_connection() {
     let before = sessions().fetch_one(&mut owner).await.expect("sessions");
 
     sqlx::raw_sql("BEGIN; LOCK TABLE wallets").execute(&mut owner).await.expect("a lock");
-    let cancelled = tokio::time::timeout(Duration::from_millis(100), store.wallet(&ann)).await;
+    let cancelled = tokio::time::timeout(Duration::from_millis(100), store.wallet(&wallet_of(&ann))).await;
     assert!(cancelled.is_err(), "it waits for the lock");
     sqlx::raw_sql("COMMIT").execute(&mut owner).await.expect("committed");
-    store.wallet(&ann).await.expect("a wallet");
+    store.wallet(&wallet_of(&ann)).await.expect("a wallet");
 
     assert_eq!(sessions().fetch_one(&mut owner).await.expect("sessions"), before);
 }

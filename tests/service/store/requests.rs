@@ -2,6 +2,7 @@
 
 use razz_dealer::internal::store::{Commit, RequestKey, StoreError};
 use support::model::{Model, request_key};
+use support::wallet_of;
 
 use super::{SharedStore, assert_rejected};
 
@@ -48,22 +49,23 @@ pub(super) async fn request_ids_are_compared_exactly(store: SharedStore) {
 
     for id in COLLIDING_IDS.into_iter().chain(["A", "a", "a ", "é", "e\u{301}"]) {
         assert_eq!(store.table_request(model.id, &request_key(id)).await, Ok(None), "{id:?}");
-        assert_eq!(store.wallet_request(&player, &request_key(id)).await, Ok(None), "{id:?}");
+        assert_eq!(store.wallet_request(&wallet_of(&player), &request_key(id)).await, Ok(None), "{id:?}");
 
         model.commit(&*store, model.sit_out(1, id)).await.unwrap_or_else(|error| panic!("{id:?}: {error}"));
         model.commit(&*store, model.deposit(1, id, 1)).await.unwrap_or_else(|error| panic!("{id:?}: {error}"));
 
         let found = store.table_request(model.id, &request_key(id)).await.expect("an answer").expect("the record");
         assert_eq!(found.tip(), model.tip, "{id:?}");
-        let found = store.wallet_request(&player, &request_key(id)).await.expect("an answer").expect("the record");
-        assert_eq!(found.tip(), model.wallets[&player].tip, "{id:?}");
+        let found =
+            store.wallet_request(&wallet_of(&player), &request_key(id)).await.expect("an answer").expect("the record");
+        assert_eq!(found.tip(), model.wallets[&wallet_of(&player)].tip, "{id:?}");
 
         let other_caller = RequestKey { actor: "another".to_owned(), id: id.to_owned() };
         assert_eq!(store.table_request(model.id, &other_caller).await, Ok(None), "{id:?}");
-        assert_eq!(store.wallet_request(&player, &other_caller).await, Ok(None), "{id:?}");
+        assert_eq!(store.wallet_request(&wallet_of(&player), &other_caller).await, Ok(None), "{id:?}");
     }
 
     // The initial deposit's request ID belongs only to the wallet, and the buy-in's only to the table.
     assert_eq!(store.table_request(model.id, &request_key("deposit")).await, Ok(None));
-    assert_eq!(store.wallet_request(&player, &request_key("sit 1")).await, Ok(None));
+    assert_eq!(store.wallet_request(&wallet_of(&player), &request_key("sit 1")).await, Ok(None));
 }

@@ -9,6 +9,7 @@ use razz_dealer::internal::store::{
     Commit, LobbyFilter, OpenHandTotals, StoreError, StoredHand, TransferQuery, TransferScope,
 };
 use support::model::{BuildCommit, Model, player, request_key};
+use support::wallet_of;
 
 use super::{SharedStore, assert_matches_model, assert_rejected};
 
@@ -22,16 +23,16 @@ pub(super) async fn empty_store_returns_empty_results(store: SharedStore) {
     assert_eq!(store.hand(hand).await, Ok(StoredHand::default()));
     assert_eq!(store.hand_id(table, 1).await, Ok(None));
     assert_eq!(store.table_request(table, &request_key("a")).await, Ok(None));
-    assert_eq!(store.wallet_request(&ann, &request_key("a")).await, Ok(None));
-    assert_eq!(store.transfers(&TransferQuery::all(TransferScope::wallet(ann.clone())), None, 9).await, Ok(vec![]));
+    assert_eq!(store.wallet_request(&wallet_of(&ann), &request_key("a")).await, Ok(None));
+    assert_eq!(store.transfers(&TransferQuery::all(TransferScope::wallet(wallet_of(&ann))), None, 9).await, Ok(vec![]));
     assert_eq!(store.transfers(&TransferQuery::all(TransferScope::Table(table)), None, 9).await, Ok(vec![]));
     assert_eq!(store.tables(None, 9).await, Ok(vec![]));
     assert_eq!(store.lobby(&LobbyFilter::default(), None, 9).await, Ok(vec![]));
     assert_eq!(store.open_hands(None, 9).await, Ok(vec![]));
     assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));
     assert_eq!(store.deck(hand).await, Ok(None));
-    let (_, wallet) = store.wallet(&ann).await.expect("an empty wallet");
-    assert_eq!((wallet.player, wallet.tip, wallet.balance), (ann, Tip::default(), 0));
+    let (_, wallet) = store.wallet(&wallet_of(&ann)).await.expect("an empty wallet");
+    assert_eq!((wallet.key, wallet.tip, wallet.balance), (wallet_of(&ann), Tip::default(), 0));
 }
 
 pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {

@@ -7,6 +7,7 @@ use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::internal::record::Micros;
 use razz_dealer::internal::store::{Commit, Store, StoredTransfer, TransferQuery, TransferScope};
 use support::model::{Model, chips, seat};
+use support::wallet_of;
 
 use super::{SharedStore, read_all_pages};
 
@@ -26,29 +27,29 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransferScope, Vec<Transfer
     commit_after_delay(store, &mut first, |model| model.add_chips(1, "add", 9)).await;
     commit_after_delay(store, &mut first, |model| model.sit_out(2, "no chip moves")).await;
     let mut second = Model::with_players(store, 2, &[70]).await;
-    second.wallets.insert(player.clone(), first.wallet(&player));
+    second.wallets.insert(wallet_of(&player), first.wallet(&wallet_of(&player)));
     let sit = TableCommand::TakeSeat { seat: Some(seat(5)), player: player.clone(), chips: chips(20) };
     commit_after_delay(store, &mut second, |model| model.change("sit", &sit)).await;
-    first.wallets.insert(player.clone(), second.wallet(&player));
+    first.wallets.insert(wallet_of(&player), second.wallet(&wallet_of(&player)));
     commit_after_delay(store, &mut first, |model| model.leave(1, "leave")).await;
     commit_after_delay(store, &mut first, |model| model.withdraw(1, "withdraw", 4)).await;
 
     let of = |player, units, kind| Transfer::for_wallet(&player, chips(units), kind);
-    let of_player = |units, kind| of(player.clone(), units, kind);
+    let of_player = |units, kind| of(wallet_of(&player), units, kind);
     let table = first.id;
     let other = second.id;
     // Record 1 created the table, so the buy-ins start at record 2.
     let bought_in = of_player(100, TransferKind::BuyIn { table, seq: Seq(2), seat: seat(1) });
-    let neighbour = of(first.player(2), 50, TransferKind::BuyIn { table, seq: Seq(3), seat: seat(2) });
+    let neighbour = of(wallet_of(&first.player(2)), 50, TransferKind::BuyIn { table, seq: Seq(3), seat: seat(2) });
     let added = of_player(9, TransferKind::BuyIn { table, seq: Seq(4), seat: seat(1) });
     let left = of_player(100 + 9, TransferKind::CashOut { table, seq: Seq(6), seat: seat(1) });
-    let host = of(second.player(1), 70, TransferKind::BuyIn { table: other, seq: Seq(2), seat: seat(1) });
+    let host = of(wallet_of(&second.player(1)), 70, TransferKind::BuyIn { table: other, seq: Seq(2), seat: seat(1) });
     let elsewhere = of_player(20, TransferKind::BuyIn { table: other, seq: Seq(3), seat: seat(5) });
     let deposit = of_player(100, TransferKind::Deposit);
     let more = of_player(29, TransferKind::Deposit);
     let withdrawn = of_player(4, TransferKind::Withdrawal);
 
-    let at = |table| TransferScope::Wallet { player: player.clone(), table: Some(table) };
+    let at = |table| TransferScope::Wallet { key: wallet_of(&player), table: Some(table) };
     let clones = |all: &[&Transfer]| all.iter().map(|&one| one.clone()).collect::<Vec<_>>();
     vec![
         (at(table), clones(&[&bought_in, &added, &left])),
@@ -56,7 +57,7 @@ async fn create_transfers(store: &dyn Store) -> Vec<(TransferScope, Vec<Transfer
         (TransferScope::Table(table), clones(&[&bought_in, &neighbour, &added, &left])),
         (TransferScope::Table(other), clones(&[&host, &elsewhere])),
         (
-            TransferScope::wallet(player.clone()),
+            TransferScope::wallet(wallet_of(&player)),
             clones(&[&deposit, &bought_in, &more, &added, &elsewhere, &left, &withdrawn]),
         ),
     ]
@@ -108,9 +109,10 @@ pub(super) async fn transfer_pages_are_stable_when_transfers_are_added(store: Sh
     let mut model = Model::with_players(&*store, 1, &[100, 100]).await;
     model.commit(&*store, model.deposit(1, "more", 100)).await.expect("deposited");
     let player = model.player(1);
-    let at_table = TransferScope::Wallet { player: player.clone(), table: Some(model.id) };
+    let at_table = TransferScope::Wallet { key: wallet_of(&player), table: Some(model.id) };
 
-    for (round, of) in [TransferScope::wallet(player), TransferScope::Table(model.id), at_table].into_iter().enumerate()
+    for (round, of) in
+        [TransferScope::wallet(wallet_of(&player)), TransferScope::Table(model.id), at_table].into_iter().enumerate()
     {
         for number in 0..5 {
             let add = model.add_chips(1, &format!("{round} {number}"), 1);

@@ -24,6 +24,7 @@ use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
 use super::tls::self_signed_certificate;
 use super::variables::{received_signals, run_once, serve_with};
+use razz_dealer::internal::trust::crypto_provider;
 
 #[derive(Clone, Default)]
 struct HttpCollector {
@@ -107,9 +108,12 @@ async fn https_uses_the_given_authority_and_client_certificate() {
     });
     let mut clients = RootCertStore::empty();
     clients.add(client).expect("a root");
-    let verifier = WebPkiClientVerifier::builder(clients.into()).build().expect("a verifier");
+    let verifier =
+        WebPkiClientVerifier::builder_with_provider(clients.into(), crypto_provider()).build().expect("a verifier");
     let key = PrivateKeyDer::from_pem_file(folder.path().join("server.key")).expect("a key");
-    let tls = ServerConfig::builder().with_client_cert_verifier(verifier).with_single_cert(vec![server], key);
+    let tls =
+        ServerConfig::builder_with_provider(crypto_provider()).with_safe_default_protocol_versions().expect("TLS");
+    let tls = tls.with_client_cert_verifier(verifier).with_single_cert(vec![server], key);
     let tls = TlsAcceptor::from(Arc::new(tls.expect("TLS")));
 
     for (trusted, expected) in [("server", "tml"), ("client", "")] {

@@ -103,11 +103,11 @@ async fn any_dealer_applies_a_stop_to_the_clocks(db: &TestDb) {
     let mut times = Vec::new();
     for kind in [StaffKind::Stop, StaffKind::Reopen] {
         let request = context().staff_request(kind, "", "why", "");
-        times.push(server.store.parts().staff.expect("a store").add_staff_record(&request).await.expect("stored").at.0);
+        times.push(server.store.parts().staff.add_staff_record(&request).await.expect("stored").at.0);
         eventually("a copy", async || pause_state(&server.table().await).0.is_some() == (kind == StaffKind::Stop))
             .await;
         // The job reads the clock once more after the copy, and could apply the next record at that earlier time.
-        let store = server.store.parts().clocks.expect("a store");
+        let store = server.store.parts().clocks;
         eventually("the job", async || store.clocks(None).await.expect("clocks").iter().all(|it| it.is_copied)).await;
     }
 

@@ -7,6 +7,7 @@ use razz_dealer::internal::engine::Viewer;
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, sealing_key, settings};
 use support::wait::WithTimeout;
+use support::wallet_of;
 
 use super::drain_updates;
 
@@ -22,7 +23,7 @@ async fn hanging_command_does_not_block_watchers() {
 
     store.fail_next_commit();
     let dealer = Arc::clone(&test_dealer.dealer);
-    let deposit = tokio::spawn(async move { dealer.deposit(player(9), chips(1), &context()).await });
+    let deposit = tokio::spawn(async move { dealer.deposit(wallet_of(&player(9)), chips(1), &context()).await });
     store.wait_for_fault().await;
     let dealt = test_dealer.deal().await;
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use razz_dealer::internal::engine::{Chips, TableCommand, TableSettings};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, settings};
 use support::wait::eventually_within;
+use support::wallet_of;
 
 /// The wallet of a player who leaves is full, so their seat cannot be freed.
 #[tokio::test(flavor = "multi_thread")]
@@ -14,7 +15,7 @@ async fn table_keeps_dealing_when_seat_cannot_be_freed() {
     let dealer = TestDealer::with_table(&TestDb::sqlite(), auto_deal, 3).await;
     // The fixture deposited 10,000 chips, and bought in for 500.
     let headroom = Chips::MAX.units() - (10_000 - 500);
-    dealer.dealer.deposit(player(3), chips(headroom), &context()).await.expect("a full wallet");
+    dealer.dealer.deposit(wallet_of(&player(3)), chips(headroom), &context()).await.expect("a full wallet");
 
     let leave = TableCommand::LeaveSeat { player: player(3), after_hand: true };
     // Deal first: between hands, `LeaveSeat` would be rejected immediately, but during a hand it is deferred.

@@ -12,6 +12,7 @@ use support::test_dealer::{
     HOUR_MS, TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, seat, settings, viewer,
 };
 use support::wait::WithTimeout;
+use support::wallet_of;
 
 /// A player who has no seat.
 const SPECTATOR: u8 = 9;
@@ -41,7 +42,7 @@ async fn spectator_who_takes_seat_skips_delay_even_with_many_updates_queued() {
         let toggle = TableCommand::SetSittingOut { player: player(1), sitting_out: number % 2 == 0 };
         dealer.change(toggle).await.expect("sits out or in");
     }
-    dealer.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    dealer.dealer.deposit(wallet_of(&player(3)), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: Some(seat(3)), player: player(3), chips: chips(500) };
     dealer.change(take).await.expect("a seat");
 
@@ -131,7 +132,7 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
     let dealer = &test_dealer.dealer;
     let own = TableId([4; 16]);
     dealer.create_table(own, settings().into(), &context()).await.expect("a table");
-    dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    dealer.deposit(wallet_of(&player(3)), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
     dealer.change_table(own, take, &context()).await.expect("a seat");
 
@@ -153,7 +154,7 @@ async fn spectator_who_takes_seat_sees_the_delayed_hand_in_next_update() {
     watch.next().with_timeout("an update").await.expect("the table");
 
     let dealt = dealer.deal().await;
-    dealer.dealer.deposit(player(3), chips(500), &context()).await.expect("a deposit");
+    dealer.dealer.deposit(wallet_of(&player(3)), chips(500), &context()).await.expect("a deposit");
     let take = TableCommand::TakeSeat { seat: None, player: player(3), chips: chips(500) };
     dealer.change(take).await.expect("a seat");
     let update = watch.next().with_timeout("an update").await.expect("the deal");

@@ -13,6 +13,7 @@ use support::test_dealer::{
 };
 use support::test_server::seeded_decks;
 use support::wait::WithTimeout;
+use support::wallet_of;
 
 /// A player who has no seat.
 const SPECTATOR: u8 = 9;
@@ -163,7 +164,7 @@ async fn watcher_who_takes_seat_gets_updates_without_delay(db: &TestDb) {
     let mut watch = dealer.watch(&viewer(2), None).await;
 
     let take = TableCommand::TakeSeat { seat: None, player: player(2), chips: chips(STACK) };
-    dealer.dealer.deposit(player(2), chips(STACK), &context()).await.expect("a deposit");
+    dealer.dealer.deposit(wallet_of(&player(2)), chips(STACK), &context()).await.expect("a deposit");
     dealer.change(take).await.expect("a seat");
     let dealt = dealer.deal().await;
 

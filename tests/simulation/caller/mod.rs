@@ -11,7 +11,7 @@ use razz_dealer::internal::engine::{
     Chips, Micros, PlayerId, PlayerName, Rejection, Seat, Status, TableCommand, TableSettings, Viewer,
 };
 use razz_dealer::internal::lab::players::Dice;
-use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::ledger::{TableId, WalletKey};
 use razz_dealer::internal::store::RequestKey;
 use support::low_cards;
 
@@ -23,8 +23,8 @@ use crate::tables::{TableSpec, chips, schedule};
 enum Step {
     Hand(TableRequest),
     Table(TableCommand),
-    Deposit(PlayerId, Chips),
-    Withdraw(PlayerId, Chips),
+    Deposit(WalletKey, Chips),
+    Withdraw(WalletKey, Chips),
 }
 
 type CallResult = Result<Option<HandResponse>, DealerError>;
@@ -104,8 +104,8 @@ impl Caller {
         }
     }
 
-    fn wallet(&self, player: &PlayerId) -> PlayerId {
-        player.wallet_key(&self.settings.currency)
+    fn wallet(&self, player: &PlayerId) -> WalletKey {
+        WalletKey::new(player, &self.settings.currency)
     }
 
     /// Returns a command that seats the player. Some players get a display name, which is the same for all of them.

@@ -1,7 +1,6 @@
 //! Tests that a hand waits no longer than `cut_time` for its cuts (R46), even if cutting programs, dealers or the clock
 //! fail.
 
-use razz_dealer::internal::audit::reconcile;
 use razz_dealer::internal::dealer::DealerError;
 use razz_dealer::internal::engine::{Cut, Rejection, TableSettings};
 
@@ -146,7 +145,7 @@ async fn setting_clock_back_does_not_prolong_wait_for_cuts() {
         assert!(room.hand_events(1).contains(&"deck cut".to_owned()), "{step_ms} ms, with a cut: {cuts}");
 
         room.fold_out().await;
-        let audited = reconcile(&*room.store, None, &mut |_| {}).await.expect("it can be read");
+        let audited = room.store.reconcile(None).await;
         assert_eq!(audited.findings, [], "{step_ms} ms, with a cut: {cuts}");
     }
 }

@@ -2,6 +2,7 @@
 
 use razz_dealer::internal::engine::{Action, Clock, LeaveCause, Rake, Seat, TableCommand, TableEvent, TableSettings};
 use razz_dealer::internal::ledger::TableId;
+use support::wallet_of;
 
 use super::room::{
     HOUR_MS, NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, THREE_PLAYERS, TWO_DEALERS, TWO_PLAYERS, chips, player,
@@ -84,7 +85,7 @@ async fn player_without_chips_loses_seat_unless_they_add_chips() {
         for id in 2.. {
             room.open_table(TableId([id; 16]), with_sit_out_limit(), 1).await;
             let context = room.context();
-            room.dealer(0).deposit(player(2), chips(2), &context).await.expect("a deposit");
+            room.dealer(0).deposit(wallet_of(&player(2)), chips(2), &context).await.expect("a deposit");
             room.change(TableCommand::TakeSeat { seat: Seat::new(2), player: player(2), chips: chips(1) }).await;
             room.deal().await;
             room.play_out().await;

@@ -11,9 +11,10 @@ use razz_dealer::internal::engine::{
     TableSettings, Viewer,
 };
 use razz_dealer::internal::fairness::{SealingKey, pledge_of};
-use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::ledger::{TableId, WalletKey};
 use razz_dealer::internal::record::{HandRecord, TableRecord};
 use razz_dealer::internal::world::World;
+use support::wallet_of;
 
 use crate::memory::MemoryStore;
 
@@ -137,7 +138,7 @@ impl Room {
 
     pub async fn sit(&mut self, seat: u8) {
         let context = self.context();
-        let wallet = player(seat).wallet_key(&self.store.data().tables[&self.table].currency);
+        let wallet = WalletKey::new(&player(seat), &self.store.data().tables[&self.table].currency);
         self.dealer(0).deposit(wallet, chips(STACK), &context).await.expect("a deposit");
         self.change(TableCommand::TakeSeat { seat: Seat::new(seat), player: player(seat), chips: chips(STACK) }).await;
     }
@@ -268,7 +269,7 @@ impl Room {
     }
 
     pub fn balance(&self, seat: u8) -> i64 {
-        self.store.data().wallets[&player(seat)].balance
+        self.store.data().wallets[&wallet_of(&player(seat))].balance
     }
 }
 

@@ -7,7 +7,7 @@ use razz_dealer::internal::engine::{
     Currency, LeaveCause, Level, Micros, Rejection, Seat, Stakes, TableCommand, TableEvent, TableSettings, Tournament,
     Viewer,
 };
-use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::ledger::{TableId, WalletKey};
 
 use super::room::{NO_PLAYERS, ONE_DEALER, Room, STACK, TAKEOVER_MS, TURN_MS, chips, player, settings};
 
@@ -37,7 +37,7 @@ async fn open_tournament_table(room: &mut Room, id: u8, levels: &[Level], deal_a
     for (seat, &stack) in (1..).zip(stacks) {
         let context = room.context();
         room.dealer(0)
-            .deposit(player(seat).wallet_key(&tournament_currency()), chips(stack), &context)
+            .deposit(WalletKey::new(&player(seat), &tournament_currency()), chips(stack), &context)
             .await
             .expect("a deposit");
         room.change(TableCommand::TakeSeat { seat: Seat::new(seat), player: player(seat), chips: chips(stack) }).await;

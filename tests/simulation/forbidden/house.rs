@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::internal::audit::{self, Finding};
+use razz_dealer::internal::audit::Finding;
 use razz_dealer::internal::engine::{
     Action, Card, Chips, Command, Currency, DealtIn, Deck, DeckOrigin, Event, Hand, LeaveCause, Level, Micros, Opening,
     PerSeat, Pledge, RULES_REVISION, Rake, RecordedDeck, Stops, Table, TableEvent, TableSettings, Tournament, decide,
@@ -250,7 +250,7 @@ impl House {
     /// Audits the table, and returns one line for each finding. Leaves out the finding that `play_damaged` causes, and
     /// the remark that ends every finding about a time limit.
     pub async fn audit(&self) -> String {
-        let audited = audit::reconcile(&self.store, Some(TABLE), &mut |_| {}).await.expect("a whole audit");
+        let audited = self.store.reconcile(Some(TABLE)).await;
         let describe = |finding: &Finding| match finding {
             Finding::Replay { what, .. } => what.replace(". That can also happen if the clock is set back", ""),
             other => other.to_string(),

@@ -6,6 +6,7 @@ use razz_dealer::internal::record::{ChainedRecord, Hash, Origin, Seq, Stream, Ta
 use razz_dealer::internal::replay::{HandCards, PlayedHand, PlayedTable, PlayedWallet};
 use support::forger::{HAND, chain_records};
 use support::test_dealer::{chips, player};
+use support::wallet_of;
 
 use super::house::{BRING_IN, Tampering, cash, tournament_settings};
 use super::{ALLOWED, message};
@@ -15,13 +16,13 @@ use crate::clock::room::TABLE;
 type Case<Record> = (fn(&mut Record), &'static str);
 
 fn deposit() -> WalletRecord {
-    let transfer = Transfer::for_wallet(&player(1), chips(10), TransferKind::Deposit);
+    let transfer = Transfer::for_wallet(&wallet_of(&player(1)), chips(10), TransferKind::Deposit);
     WalletRecord { origin: Origin::default(), balance: transfer.chips, transfer }
 }
 
 fn replay_in_empty_wallet(tip: Tip, record: &WalletRecord) -> String {
-    let chained = ChainedRecord::next(&Stream::Wallet(player(1)), tip, record.encode());
-    message(PlayedWallet::empty(player(1)).take(&chained))
+    let chained = ChainedRecord::next(&Stream::Wallet(wallet_of(&player(1))), tip, record.encode());
+    message(PlayedWallet::empty(wallet_of(&player(1))).take(&chained))
 }
 
 #[test]

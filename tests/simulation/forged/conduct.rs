@@ -220,7 +220,7 @@ impl Forgery {
         let verified = self.verify(stream);
         let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
         let report = self.reconcile().await;
-        let warning = report.warnings.first().map(|warning| format!("{warning} (a warning)"));
+        let warning = report.warnings.first().map(|warning| format!("{} (a warning)", warning.text));
         let found = report.records.findings.first().map(ToString::to_string).or(warning).unwrap_or_default();
         assert_eq!(found.ends_with(WARNING), finding == WARNING, "expected {finding:?}, got {found:?}");
         (!found.contains(finding) || found.is_empty() != finding.is_empty() || verified != verdict)
@@ -261,7 +261,7 @@ async fn early_time_out_of_absent_player_is_only_a_warning() {
         assert_eq!((verdict, warnings.last()), ("PROVED", Some(&"early time-out")));
         let report = forgery.reconcile().await;
         assert_eq!((report.records.findings, report.coverage.warnings), (vec![], 1));
-        assert!(report.warnings[0].contains("The player was away in this hand"), "{:?}", report.warnings);
+        assert!(report.warnings[0].text.contains("The player was away in this hand"), "{:?}", report.warnings);
     }
 }
 
@@ -286,5 +286,5 @@ async fn audit_warns_about_cumulative_backward_clock_drift() {
 
     assert_eq!(forgery.verify(first_hand), Some(("PROVED", vec!["time runs backwards"])));
     let warnings = forgery.reconcile().await.warnings;
-    assert!(matches!(&warnings[..], [one] if one.contains("record 3: its time is 1.200 s")), "{warnings:?}");
+    assert!(matches!(&warnings[..], [one] if one.text.contains("record 3: its time is 1.200 s")), "{warnings:?}");
 }

@@ -14,6 +14,7 @@ use razz_dealer::internal::engine::{
 use razz_dealer::internal::fairness::{CardSecret, SealingKey};
 use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::world::World;
+use support::wallet_of;
 
 use crate::clock::cut::with_cuts;
 use crate::clock::room::{NO_PLAYERS, ONE_DEALER, Room, TABLE, chips, player, settings};
@@ -41,7 +42,7 @@ pub async fn full_history() -> Arc<MemoryStore> {
 
     change_seats(&mut room).await;
     miss_turns(&mut room).await;
-    room.change(OpenDeck { hand: 1, auditor: "an auditor".into(), reason: "a complaint".into() }).await;
+    room.change(OpenDeck { hand: 1, auditor: "an auditor".into(), reason: "a complaint".into(), quiet: false }).await;
     void_a_hand(&mut room).await;
     leave_in_a_hand(&mut room).await;
     lose_all_chips(&mut room).await;
@@ -86,8 +87,8 @@ async fn change_seats(room: &mut Room) {
         room.change(LeaveSeat { player: player(seat), after_hand: false }).await;
     }
     let context = room.context();
-    room.dealer(0).withdraw(player(8), chips(100), &context).await.expect("a withdrawal");
-    room.dealer(0).deposit(player(4), chips(1_000), &context).await.expect("a deposit");
+    room.dealer(0).withdraw(wallet_of(&player(8)), chips(100), &context).await.expect("a withdrawal");
+    room.dealer(0).deposit(wallet_of(&player(4)), chips(1_000), &context).await.expect("a deposit");
 
     for command in [
         CollectRake,

@@ -17,7 +17,7 @@ impl Forgery {
             let stored = match &subject {
                 Subject::Hand { hand, .. } => data.hands[hand].records.last().expect("a record"),
                 Subject::Table { table, seq } => &data.tables[table].records[index(seq.0)],
-                Subject::Wallet { player, seq } => &data.wallets[player].records[index(seq.0)].stored,
+                Subject::Wallet { key: player, seq } => &data.wallets[player].records[index(seq.0)].stored,
             };
             Leaf { subject, hash: stored.record.hash }.encode()
         };

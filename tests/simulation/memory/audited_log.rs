@@ -31,10 +31,6 @@ impl AuditedLog {
         let leaves = (0..).zip(leaves).map(|(index, bytes)| StoredLeaf { index, bytes }).collect();
         AuditedLog { leaves, head: tree.head(), subtrees }
     }
-
-    pub const fn is_written(&self) -> bool {
-        !self.leaves.is_empty()
-    }
 }
 
 #[async_trait]

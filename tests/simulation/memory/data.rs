@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use razz_dealer::internal::engine::{Chips, Currency, Event, Occupant, PerSeat, PlayerId, TableChips, TableEvent};
 use razz_dealer::internal::evidence::Subject;
-use razz_dealer::internal::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind};
+use razz_dealer::internal::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, HandRecord, Hash, Micros, Stream, TableRecord, Tip};
 use razz_dealer::internal::store::{
     Act, Commit, Deal, End, Epoch, LatestHand, NewTransfer, RequestKey, SealedDeck, StoreError, StoredRecord,
@@ -78,7 +78,7 @@ pub struct Data {
     /// The finished hands, in the order in which they ended.
     pub ended: Vec<HandId>,
     /// The wallets, by wallet key.
-    pub wallets: BTreeMap<PlayerId, WalletRow>,
+    pub wallets: BTreeMap<WalletKey, WalletRow>,
     /// The IDs of previous deck sealing keys, and whether each key is retired.
     pub old_keys: BTreeMap<Vec<u8>, bool>,
     pub log: LogRows,
@@ -331,8 +331,6 @@ impl Data {
         let stream = Stream::Table(change.table);
         assert!(change.record.follows(&stream, tip), "record {} of {stream} breaks its chain", change.record.seq.0);
         assert!(is_new || table.currency == change.currency, "the currency of {stream} changes");
-        let mut seated = change.players.iter().filter_map(|(_, player)| player.as_ref());
-        assert!(seated.all(|player| player.owner() == *player), "the key of a wallet takes a seat at {stream}");
         if let Some(moved) = &change.transfer {
             assert_eq!(moved.transfer.wallet().currency(), change.currency, "chips cross currencies at {stream}");
             if table.bank - moved.transfer.gain() > Chips::MAX.units() {
@@ -377,7 +375,7 @@ impl Data {
     fn apply_transfer(&mut self, moved: &NewTransfer) {
         let stored = self.stored_record(&moved.record, Some(&moved.request));
         let gain = moved.transfer.gain();
-        let subject = Subject::Wallet { player: moved.transfer.wallet(), seq: moved.record.seq };
+        let subject = Subject::Wallet { key: moved.transfer.wallet(), seq: moved.record.seq };
         self.log.enqueue(subject, moved.record.hash);
 
         let wallet = self.wallets.entry(moved.transfer.wallet()).or_default();

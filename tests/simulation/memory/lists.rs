@@ -3,15 +3,17 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
+use async_trait::async_trait;
 use razz_dealer::internal::engine::{Chips, PlayerId};
-use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
 use razz_dealer::internal::record::{Micros, Tip};
 use razz_dealer::internal::store::{
-    HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransferScope,
+    HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, PaymentQuery, PlayerTransferQuery, Row, StoreError,
+    StoredTransfer, StoredWallet, TransferCursor, TransferQuery, TransferScope, WalletFilter, WalletLists,
 };
 
 use super::data::{HandRow, TableRow};
-use super::{Data, page};
+use super::{Data, MemoryStore, page};
 
 pub fn lobby(
     data: &Data,
@@ -52,7 +54,7 @@ pub fn transfers(data: &Data, query: &TransferQuery, after: Option<Seq>, limit: 
     let belongs = |stored: &&StoredTransfer| {
         let at = stored.transfer.kind.table().map(|(table, _)| table);
         let is_selected = match &query.of {
-            TransferScope::Wallet { player, table } => {
+            TransferScope::Wallet { key: player, table } => {
                 stored.transfer.wallet() == *player && table.is_none_or(|table| at == Some(table))
             }
             TransferScope::Table(table) => at == Some(*table),
@@ -109,4 +111,37 @@ pub fn records_of(data: &Data, hands: &[HandId]) -> Vec<HandWithRecords> {
     let records = |hand: &HandRow| hand.records.iter().map(|stored| stored.record.clone()).collect();
     let all = data.hands.iter().filter(|(id, _)| hands.contains(id));
     all.map(|(id, hand)| (*id, records(hand))).collect()
+}
+
+#[async_trait]
+impl WalletLists for MemoryStore {
+    async fn list_wallets(
+        &self,
+        filter: &WalletFilter,
+        after: Option<&WalletKey>,
+        limit: u32,
+    ) -> Result<Vec<StoredWallet>, StoreError> {
+        let WalletFilter::Owner(owner) = filter else { unimplemented!("a command needs no other filter") };
+        let data = self.data();
+        let wallets = data.wallets.iter().filter(|(key, _)| key.owner() == *owner && Some(*key) > after);
+        Ok(page(wallets.map(|(key, row)| StoredWallet { key: key.clone(), tip: row.tip, balance: row.balance }), limit))
+    }
+
+    async fn player_transfers(
+        &self,
+        _: &PlayerTransferQuery,
+        _: Option<&TransferCursor>,
+        _: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError> {
+        unimplemented!("no command lists transfers")
+    }
+
+    async fn payments(
+        &self,
+        _: &PaymentQuery,
+        _: Option<&TransferCursor>,
+        _: u32,
+    ) -> Result<Vec<StoredTransfer>, StoreError> {
+        unimplemented!("no command lists payments")
+    }
 }

@@ -1,7 +1,9 @@
 //! An in-memory store for the simulation. It enforces the same rules as the databases, and panics if a dealer writes
 //! something that they would reject as corrupt. Nothing is persisted.
 
+mod absent;
 mod audited_log;
+mod clocks;
 mod data;
 mod lists;
 mod log;
@@ -12,8 +14,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use razz_dealer::internal::engine::PlayerId;
-use razz_dealer::internal::ledger::{HandId, TableId};
+use razz_dealer::audit::AuditResult;
+use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq, Tip};
 use razz_dealer::internal::store::{
     CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts,
@@ -36,6 +38,15 @@ impl MemoryStore {
     /// Locks and returns the stored data.
     pub fn data(&self) -> MutexGuard<'_, Data> {
         self.data.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Audits the store, with a log that has the leaves of all records.
+    pub async fn reconcile(&self, only: Option<TableId>) -> AuditResult {
+        {
+            let Data { log, audited_log, .. } = &mut *self.data();
+            *audited_log = AuditedLog::new([&log.leaves[..], &log.queue].concat(), log.leaves.len());
+        }
+        support::audits::reconcile(self, only).await
     }
 }
 
@@ -106,17 +117,8 @@ impl Store for MemoryStore {
         true
     }
 
-    fn log(&self) -> Option<&dyn LogStore> {
-        self.data().audited_log.is_written().then_some(self)
-    }
-
     fn parts(&self) -> Parts<'_> {
-        let mut parts = Parts::default();
-        parts.log_audit = self.log().and(Some(self));
-        parts.catch_up = Some(self);
-        parts.heartbeat = Some(self);
-        parts.staff = Some(self);
-        parts
+        Parts { catch_up: Some(self), heartbeat: Some(self), ..Parts::required(self) }
     }
 
     fn now(&self) -> Option<Micros> {
@@ -158,11 +160,11 @@ impl Store for MemoryStore {
         Ok(self.data().numbers.get(&(table, number)).copied())
     }
 
-    async fn wallet(&self, player: &PlayerId) -> Result<(Epoch, StoredWallet), StoreError> {
+    async fn wallet(&self, player: &WalletKey) -> Result<(Epoch, StoredWallet), StoreError> {
         let data = self.data();
         let (tip, balance) =
             data.wallets.get(player).map_or((Tip::default(), 0), |wallet| (wallet.tip, wallet.balance));
-        Ok((data.epoch, StoredWallet { player: player.clone(), tip, balance }))
+        Ok((data.epoch, StoredWallet { key: player.clone(), tip, balance }))
     }
 
     async fn table_request(&self, table: TableId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
@@ -172,7 +174,7 @@ impl Store for MemoryStore {
         Ok(records.and_then(|records| records.iter().find(same)).map(|stored| stored.record.clone()))
     }
 
-    async fn wallet_request(&self, player: &PlayerId, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
+    async fn wallet_request(&self, player: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         Ok(self.data().wallets.get(player).and_then(|wallet| wallet.requests.get(key)).cloned())
     }
 

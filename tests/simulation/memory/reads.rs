@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-use razz_dealer::internal::engine::Currency;
-use razz_dealer::internal::ledger::{HandId, Seq, TableId};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, HandWithRecords, Orphan, Row, SealedDeck,
-    StoreError, StoredDeck, StoredRecord, StoredWallet, Total,
+    StoreError, StoredDeck, StoredRecord, StoredWallet,
 };
 
 use super::{MemoryStore, lists, page};
@@ -33,19 +32,15 @@ impl AuditReads for MemoryStore {
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
         let data = self.data();
         let rows = data.wallets.iter().filter(|(player, _)| Some(player.as_str()) > after);
-        let row = |(player, wallet): (&razz_dealer::internal::engine::PlayerId, &super::data::WalletRow)| Row {
+        let row = |(player, wallet): (&WalletKey, &super::data::WalletRow)| Row {
             key: player.to_string(),
-            row: Ok(StoredWallet { player: player.clone(), tip: wallet.tip, balance: wallet.balance }),
+            row: Ok(StoredWallet { key: player.clone(), tip: wallet.tip, balance: wallet.balance }),
         };
         Ok(page(rows.map(row), limit))
     }
 
     async fn strays(&self, _: u32) -> Result<Vec<Orphan>, StoreError> {
         Ok(Vec::new())
-    }
-
-    async fn total(&self) -> Result<Total, StoreError> {
-        Ok(self.data().total(&Currency::default()))
     }
 }
 

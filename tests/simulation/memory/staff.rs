@@ -1,14 +1,14 @@
-//! In-memory staff records and tournament clocks. Like a dealer's other store calls, these go through the scheduler.
+//! In-memory staff records. Like a dealer's other store calls, these go through the scheduler.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
-use razz_dealer::internal::engine::{ClockHold, Micros, PlayerId, TournamentClock, TournamentKey};
+use razz_dealer::internal::engine::{Micros, PlayerId, TournamentClock, TournamentKey};
 use razz_dealer::internal::store::staff::{
     PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore,
 };
 use razz_dealer::internal::store::suspension::{SuspensionCheck, SuspensionVerdict};
-use razz_dealer::internal::store::tournaments::{ClockChange, ClockStore, StoredClock};
+use razz_dealer::internal::store::tournaments::{ClockChange, ClockStore};
 use razz_dealer::internal::store::{Commit, Epoch, NewTransfer, StoreError};
 
 use super::{Data, MemoryStore, page};
@@ -52,11 +52,11 @@ impl StaffRows {
         self.records.iter().find(|record| record.request.subject == request.subject && record.request.id == request.id)
     }
 
-    fn is_current(&self, change: ClockChange<'_>) -> bool {
+    pub fn is_current(&self, change: ClockChange<'_>) -> bool {
         self.clocks.get(change.key).is_none_or(|(clock, _)| *clock == change.old)
     }
 
-    fn compare_and_swap(&mut self, change: ClockChange<'_>) -> bool {
+    pub fn compare_and_swap(&mut self, change: ClockChange<'_>) -> bool {
         let is_current = self.is_current(change);
         if is_current {
             self.clocks.entry(change.key.clone()).or_insert((change.new, 0)).0 = change.new;
@@ -87,7 +87,7 @@ impl Data {
         }
     }
 
-    fn add_staff_record(&mut self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
+    pub fn add_staff_record(&mut self, request: &StaffRequest) -> Result<StaffRecord, StoreError> {
         let staff = &mut self.staff;
         if staff.find_request(request).is_some() {
             return Err(StoreError::DuplicateRequest);
@@ -183,75 +183,5 @@ impl StaffStore for SimulatedStore {
 
     async fn clear_pending_suspension(&self, id: &str) -> Result<(), StoreError> {
         self.write(self.store.clear_pending_suspension(id)).await
-    }
-}
-
-#[async_trait]
-impl ClockStore for SimulatedStore {
-    async fn clocks(&self, key: Option<&TournamentKey>) -> Result<Vec<StoredClock>, StoreError> {
-        self.read(async {
-            let data = self.store.data();
-            let all = data.staff.clocks.iter().map(|(key, &(clock, copied))| StoredClock {
-                key: key.clone(),
-                clock,
-                is_copied: copied >= clock.stops.version,
-                read_at: Some(Micros(data.clock)),
-            });
-            Ok(all
-                .filter(|stored| {
-                    let is_held = stored.clock.hold != ClockHold::NoStop;
-                    key.map_or(is_held || stored.clock.alive_at.is_some() || !stored.is_copied, |key| {
-                        *key == stored.key
-                    })
-                })
-                .collect())
-        })
-        .await
-    }
-
-    async fn change_clock(&self, change: ClockChange<'_>) -> Result<bool, StoreError> {
-        self.write(async { Ok(self.store.data().staff.compare_and_swap(change)) }).await
-    }
-
-    async fn change_clock_as_staff(
-        &self,
-        change: ClockChange<'_>,
-        request: &StaffRequest,
-    ) -> Result<StaffRecord, StoreError> {
-        self.write(async {
-            let mut data = self.store.data();
-            if !data.staff.is_current(change) {
-                return Err(StoreError::Conflict);
-            }
-            let record = data.add_staff_record(request)?;
-            data.staff.compare_and_swap(change);
-            Ok(record)
-        })
-        .await
-    }
-
-    async fn record_heartbeats(&self, now: Micros) -> Result<(), StoreError> {
-        self.write(async {
-            let is_recent = |last: Micros| (0..=TournamentClock::MAX_GAP).contains(&(now.0 - last.0));
-            for (clock, _) in self.store.data().staff.clocks.values_mut() {
-                if clock.stops.pause_time.is_none() && clock.alive_at.is_some_and(is_recent) {
-                    clock.alive_at = Some(now);
-                }
-            }
-            Ok(())
-        })
-        .await
-    }
-
-    async fn mark_clock_copied(&self, key: &TournamentKey, version: u32) -> Result<(), StoreError> {
-        self.write(async {
-            if let Some((clock, copied)) = self.store.data().staff.clocks.get_mut(key)
-                && clock.stops.version == version
-            {
-                *copied = version;
-            }
-            Ok(())
-        })
-        .await
     }
 }

@@ -15,7 +15,7 @@ use razz_dealer::internal::engine::{
     Currency, Micros, PlayerId, Stops, TableCommand, TableEvent, TableSettings, TableState, TournamentClock, Viewer,
 };
 use razz_dealer::internal::lab::players::Dice;
-use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::ledger::{TableId, WalletKey};
 use razz_dealer::internal::record::TableRecord;
 use razz_dealer::internal::store::StoreError;
 use razz_dealer::internal::store::staff::StaffKind::{self, Freeze, Pause, Reinstate, Resume, Suspend};
@@ -148,7 +148,7 @@ impl StaffSimulation {
         }
 
         for player in PLAYERS {
-            let wallet = player_id(player).wallet_key(&self.currency);
+            let wallet = WalletKey::new(&player_id(player), &self.currency);
             let amount = chips(1_000_000);
             let context = self.context();
             self.call(async |dealer| dealer.deposit(wallet.clone(), amount, &context).await).await.expect("chips");
@@ -218,7 +218,7 @@ impl StaffSimulation {
 
     async fn check_case(&self, player: &str, kind: StaffKind) {
         assert!(kind == Reinstate || !self.is_playing_at(CASH, player), "{player} plays while suspended");
-        let wallet = player_id(player).wallet_key(&self.currency);
+        let wallet = WalletKey::new(&player_id(player), &self.currency);
         let context = self.context();
         match self.call(async |dealer| dealer.withdraw(wallet.clone(), chips(1), &context).await).await {
             Ok(_) if kind != Freeze => self.deposited.set(self.deposited.get() - 1),

@@ -5,6 +5,7 @@ use razz_dealer::internal::dealer::{Dealer, RequestContext, TableRequest};
 use razz_dealer::internal::engine::{Action, TableCommand, TableSettings, Viewer};
 use razz_dealer::internal::ledger::HandId;
 use support::test_dealer::{act, chips, context, player, viewer};
+use support::wallet_of;
 
 use super::game::{DELAY, DELAY_ADDED, DELAY_REMOVED, Game, LEAVER, NO_DELAY, OUTSIDER, SITTING_OUT, SPECTATOR};
 use crate::clock::room::{Room, TABLE, TWO_DEALERS, TWO_PLAYERS, settings};
@@ -144,7 +145,7 @@ async fn only_a_guest_can_take_a_seat_at_a_private_table() {
     for (number, expected) in [(SPECTATOR, ACCEPTED.to_owned()), (OUTSIDER, format!("there is no table {TABLE}"))] {
         let mut room = Game::at_private_table(NO_DELAY).await.room;
         room.start_dealer();
-        room.dealer(0).deposit(player(number), chips(500), &context()).await.expect("a deposit");
+        room.dealer(0).deposit(wallet_of(&player(number)), chips(500), &context()).await.expect("a deposit");
         let request =
             TableRequest::Table(TableCommand::TakeSeat { seat: None, player: player(number), chips: chips(500) });
 

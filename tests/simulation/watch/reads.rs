@@ -3,6 +3,7 @@
 use razz_dealer::internal::dealer::{Dealer, DealerError};
 use razz_dealer::internal::engine::{Micros, TableCommand, Viewer};
 use support::test_dealer::{chips, context, player, seat, viewer};
+use support::wallet_of;
 
 use super::game::{
     DELAY, DELAY_ADDED, DELAY_REMOVED, Game, Kind, NO_DELAY, REGULAR, SCRIPT, SPECTATOR, kinds_of_viewer,
@@ -129,7 +130,7 @@ async fn delayed_spectator_sees_added_chips_only_after_the_hand() {
     // Each case has the delay, whether the hand ends, and how many chips the spectator does not see.
     for (delay_ms, has_ended, hidden) in [(0, false, 0), (DELAY_MS, false, ADDED), (DELAY_MS, true, 0)] {
         let mut room = room_with_delay(delay_ms).await;
-        room.dealer(0).deposit(player(REGULAR), chips(ADDED), &context()).await.expect("a deposit");
+        room.dealer(0).deposit(wallet_of(&player(REGULAR)), chips(ADDED), &context()).await.expect("a deposit");
         room.deal().await;
 
         room.change(TableCommand::AddChips { player: player(REGULAR), chips: chips(ADDED) }).await;

@@ -21,6 +21,7 @@ pub use sql::Dialect;
 
 use crate::model::{chips, settings};
 use crate::test_dealer::sealing_key;
+use crate::wallet_of;
 
 /// One step of a history: a single command or a whole hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -100,7 +101,7 @@ impl ForgedDb {
                 Operation::Transfer(transfer) => db.append_transfer(transfer.clone(), &origin),
                 Operation::Deposit(player, amount) => {
                     let kind = if *amount > 0 { TransferKind::Deposit } else { TransferKind::Withdrawal };
-                    db.append_transfer(Transfer::for_wallet(player, chips(amount.abs()), kind), &origin)
+                    db.append_transfer(Transfer::for_wallet(&wallet_of(player), chips(amount.abs()), kind), &origin)
                 }
             }?;
         }
@@ -142,12 +143,13 @@ impl ForgedDb {
 
     fn append_transfer(&mut self, transfer: Transfer, origin: &Origin) -> Option<()> {
         let player = transfer.player.clone();
-        let wallet = self.wallets.entry(player.clone()).or_insert_with(|| PlayedWallet::empty(player.clone()));
+        let wallet = self.wallets.entry(player.clone()).or_insert_with(|| PlayedWallet::empty(wallet_of(&player)));
         let balance = transfer.balance_after(wallet.balance)?;
         let record = WalletRecord { origin: origin.clone(), transfer: transfer.clone(), balance };
-        let sealed = ChainedRecord::next(&Stream::Wallet(player.clone()), wallet.tip, record.encode());
+        let sealed = ChainedRecord::next(&Stream::Wallet(wallet_of(&player)), wallet.tip, record.encode());
         (wallet.balance, wallet.tip) = (balance, sealed.tip());
-        self.leaves.push(Leaf { subject: Subject::Wallet { player, seq: sealed.seq }, hash: sealed.hash });
+        self.leaves
+            .push(Leaf { subject: Subject::Wallet { key: wallet_of(&player), seq: sealed.seq }, hash: sealed.hash });
         self.wallet_records.push((transfer, origin.clone(), sealed));
         Some(())
     }

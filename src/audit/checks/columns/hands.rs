@@ -55,7 +55,7 @@ pub async fn check_hand_columns(
     [baseline_hand, logged_hand]: [u64; 2],
     wake_times: &ExpectedWakeTimes,
 ) -> Result<Option<i64>, StoreError> {
-    let Some(reads) = inputs.reads else { return Ok(None) };
+    let reads = inputs.store.parts().log_audit;
 
     let mut end_numbers = PinnedColumn::end_numbers(inputs, table, baseline_hand);
     let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
@@ -112,7 +112,7 @@ pub async fn check_unique_end_numbers(
     findings: &mut Findings,
     first_new_end: Option<i64>,
 ) -> Result<(), StoreError> {
-    let Some(reads) = inputs.reads else { return Ok(()) };
+    let reads = inputs.store.parts().log_audit;
 
     let mut next = if inputs.starting_baselines().is_some() { first_new_end } else { Some(1) };
     while let Some(first) = next {

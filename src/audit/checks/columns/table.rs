@@ -20,7 +20,7 @@ pub async fn compare_columns(
     seq: Seq,
     state: &TableState,
 ) -> Result<Option<Micros>, StoreError> {
-    let Some(reads) = inputs.reads else { return Ok(None) };
+    let reads = inputs.store.parts().log_audit;
     let at = FindingLocation::table(table);
     let columns = reads.table_columns(table).await;
     let Some(Some(columns)) = findings.report_if_corrupt(&at, columns)? else { return Ok(None) };

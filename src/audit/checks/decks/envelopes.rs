@@ -4,12 +4,12 @@ use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::fairness::sealed_with;
 use crate::ledger::HandId;
-use crate::store::{LogAudit, SealedDeck, StoreError, StoredDeck, months};
+use crate::store::{LogAudit, SealedDeck, StoreError, StoredDeck};
 
 /// Returns the reader for decks if this audit reads them table by table, and `None` otherwise. An audit reads decks
 /// table by table if it has keys to decrypt them, or if it is incremental.
 pub fn deck_reader<'a>(inputs: &Inputs<'a>) -> Option<&'a dyn LogAudit> {
-    inputs.reads.filter(|_| inputs.scope.keys.is_some() || inputs.starting_baselines().is_some())
+    (inputs.scope.keys.is_some() || inputs.starting_baselines().is_some()).then(|| inputs.store.parts().log_audit)
 }
 
 /// Checks the envelopes of all decks. Does nothing if decks are read table by table.
@@ -38,9 +38,7 @@ pub async fn read_next_decks(
     let page = inputs.store.decks(*after, 4 * PAGE).await;
     // If a monthly partition is missing, reading past the last deck fails. Ignore that error, because the missing
     // partition has already been reported.
-    if let Err(error @ StoreError::Corrupt(_)) = &page
-        && months::check_partitions_exist(inputs.store, months::ALL_HANDS).await.as_ref() == Err(error)
-    {
+    if let Err(StoreError::MissingMonth(_)) = page {
         return Ok(None);
     }
     let page = findings.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();

@@ -59,7 +59,7 @@ pub async fn check_queued_leaves(inputs: &Inputs<'_>, findings: &mut Findings) -
 
 /// Reports the queued leaves whose record has another leaf. The feed and the reports would count that record twice.
 async fn report_repeated_leaves(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-    let Some(reads) = inputs.store.parts().row_audit else { return Ok(()) };
+    let reads = inputs.store.parts().row_audit;
 
     for (bytes, logged) in reads.repeated_leaves(LEAVES_PER_PAGE).await? {
         let Ok(Leaf { subject, .. }) = Leaf::decode(&bytes) else { continue };

@@ -2,9 +2,8 @@
 
 use crate::audit::context::{Inputs, Scope};
 use crate::audit::data::{FindingLocation, LoggedEntry};
-use crate::engine::PlayerId;
 use crate::evidence::Subject;
-use crate::ledger::{HandId, Seq, TableId};
+use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::sha256::sha256;
 
 /// An order-independent hash of a set of leaves and their indexes.
@@ -29,7 +28,7 @@ impl Fingerprint {
 pub enum LeafSeries {
     Hands(TableId),
     Table(TableId),
-    Wallet(PlayerId),
+    Wallet(WalletKey),
 }
 
 impl LeafSeries {
@@ -38,7 +37,7 @@ impl LeafSeries {
         match subject {
             Subject::Hand { table, number, .. } => (LeafSeries::Hands(*table), *number),
             Subject::Table { table, seq } => (LeafSeries::Table(*table), seq.0),
-            Subject::Wallet { player, seq } => (LeafSeries::Wallet(player.clone()), seq.0),
+            Subject::Wallet { key, seq } => (LeafSeries::Wallet(key.clone()), seq.0),
         }
     }
 
@@ -68,7 +67,7 @@ impl LeafSeries {
         let subject = match self {
             LeafSeries::Hands(table) => Subject::Hand { table: *table, number, hand: HandId::default() },
             LeafSeries::Table(table) => Subject::Table { table: *table, seq: Seq(number) },
-            LeafSeries::Wallet(player) => Subject::Wallet { player: player.clone(), seq: Seq(number) },
+            LeafSeries::Wallet(key) => Subject::Wallet { key: key.clone(), seq: Seq(number) },
         };
         subject.key()
     }
@@ -78,6 +77,6 @@ pub fn finding_location(subject: &Subject) -> FindingLocation {
     match subject {
         Subject::Hand { table, number, hand } => FindingLocation::hand(*table, *number, *hand),
         Subject::Table { table, seq } => FindingLocation::table(*table).record(*seq),
-        Subject::Wallet { player, seq } => FindingLocation::wallet(player.clone()).record(*seq),
+        Subject::Wallet { key, seq } => FindingLocation::wallet(key.clone()).record(*seq),
     }
 }

@@ -11,10 +11,10 @@ use crate::evidence::{Checkpoint, Frontier, Head, Leaf, Subtree};
 use crate::store::{StoreError, StoredLeaf, StoredLog};
 use crate::tlog::{LogError, RecentTiles, Tiles};
 
-/// Reads the state of the log, and verifies the signature of its checkpoint. Returns `None` if there is no log, or if
-/// its head is corrupt, which is reported as a finding.
+/// Reads the state of the log, and verifies the signature of its checkpoint. Returns `None` if its head is corrupt,
+/// which is reported as a finding.
 pub async fn read_log_state(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<Option<StoredLog>, StoreError> {
-    let Some(log) = inputs.store.log() else { return Ok(None) };
+    let log = inputs.store.parts().log;
     match log.read_log_state().await {
         Err(StoreError::Corrupt(what)) => {
             findings.add_log_finding(FindingLocation::default(), format!("{what}, so the log cannot be checked"));

@@ -14,9 +14,9 @@ use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::evidence::Frontier;
 use crate::reports::count;
-use crate::store::StoreError;
 use crate::store::reports::audit::ReportAudit;
 use crate::store::reports::{Batch, ReportStore};
+use crate::store::{Parts, StoreError};
 use crate::tlog::{LogError, RecentTiles, Tiles, feed};
 use comparison::Comparison;
 
@@ -49,10 +49,8 @@ impl ExpectedReports {
     /// log's state, so that the audit covers every entry in the reports. If starting fails, `check_reports` retries.
     pub async fn begin(inputs: &Inputs<'_>) -> ExpectedReports {
         let parts = inputs.store.parts();
-        let comparison = match parts.reports.zip(parts.report_audit).filter(|_| inputs.reads_all_hands()) {
-            Some((store, reads)) => Comparison::begin(store, reads, inputs.scope.salt).await.ok().flatten(),
-            None => None,
-        };
+        let begin = Comparison::begin(parts.reports, parts.report_audit, inputs.scope.salt);
+        let comparison = if inputs.reads_all_hands() { begin.await.ok().flatten() } else { None };
         ExpectedReports(Mutex::new(comparison))
     }
 
@@ -68,8 +66,7 @@ impl ExpectedReports {
     /// Compares the stored reports with the records. Call this last, because it needs to know whether any other check
     /// has a finding.
     pub async fn check_reports(&self, inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-        let parts = inputs.store.parts();
-        let (Some(store), Some(reads)) = (parts.reports, parts.report_audit) else { return Ok(()) };
+        let Parts { reports: store, report_audit: reads, .. } = inputs.store.parts();
 
         // Fast path: there are no findings, and the reports match the totals from the table replays.
         if let Some(entry_count) = self.verified_entry_count(inputs, findings, store, reads).await {
@@ -153,7 +150,7 @@ async fn add_log_to_comparison(inputs: &Inputs<'_>, comparison: &mut Comparison)
     let mut tree = Frontier::default();
 
     while tree.size() < head.size {
-        let Some(log) = inputs.reads else { break };
+        let log = inputs.store.parts().log_audit;
         let leaves = log.first_leaves_in_range(tree.size()..head.size, PAGE).await?;
         let leaves: Vec<Vec<u8>> = leaves.into_iter().map(|leaf| leaf.bytes).collect();
         if leaves.is_empty() {

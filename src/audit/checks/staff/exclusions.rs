@@ -300,7 +300,8 @@ async fn is_still_playing(
     suspension: Suspension,
 ) -> Result<bool, StoreError> {
     let player = &entry.check.player;
-    let (Some(staff), Some(table), None) = (inputs.store.parts().staff, entry.at.table, suspension.end) else {
+    let staff = inputs.store.parts().staff;
+    let (Some(table), None) = (entry.at.table, suspension.end) else {
         return Ok(false);
     };
 
@@ -319,7 +320,7 @@ async fn is_still_playing(
 
     match read_is_playing.await {
         // Damage is reported elsewhere. The auditor's login may also lack the right to read the pending work.
-        Err(StoreError::Corrupt(_) | StoreError::Unusable(_)) => Ok(false),
+        Err(StoreError::Corrupt(_) | StoreError::Unusable(_) | StoreError::UnstorableText(_)) => Ok(false),
         result => result,
     }
 }

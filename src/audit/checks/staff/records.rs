@@ -84,7 +84,7 @@ pub async fn replay_staff_records(
 
 /// Reports a staff record with a number below 1. Dealers would obey it, but the replay starts at 1.
 async fn check_first_number(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-    let Some(store) = inputs.store.parts().staff else { return Ok(()) };
+    let store = inputs.store.parts().staff;
     let at = FindingLocation::default();
 
     let first = store.staff_records(StaffQuery::From(i64::MIN), 1).await;
@@ -156,7 +156,7 @@ pub async fn read_staff_records(
     last: u64,
 ) -> Result<Vec<StaffRecord>, StoreError> {
     let mut records = Vec::new();
-    let Some(store) = inputs.store.parts().staff else { return Ok(records) };
+    let store = inputs.store.parts().staff;
     let number = |record: &StaffRecord| record.number.unsigned_abs();
     let after = |number: u64| StaffQuery::From(i64::try_from(number + 1).unwrap_or(i64::MAX));
     let mut rows = Rows::new(last, PAGE, number, |last, limit| store.staff_records(after(last), limit));

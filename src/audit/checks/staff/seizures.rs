@@ -7,6 +7,7 @@ use super::records::{StaffHistory, read_staff_records};
 use crate::audit::context::{Findings, Inputs};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::PlayerId;
+use crate::ledger::WalletKey;
 use crate::record::{PLATFORM, WalletRecord, seizure_staff_hash};
 use crate::store::staff::{StaffKind, StaffRecord, StaffRequest, is_unnamed_case};
 use crate::store::{RequestKey, StoreError};
@@ -58,7 +59,11 @@ async fn has_audited_withdrawal(
     let key = RequestKey { actor: PLATFORM.to_owned(), id: request.id.clone() };
 
     // A staff record names no currency. The keys of a player's wallets sort directly after the player's ID.
-    let wallets: Vec<_> = start.wallets.range(&player..).take_while(|(key, _)| key.owner() == player).collect();
+    let wallets: Vec<_> = start
+        .wallets
+        .range(WalletKey::in_default_currency(&player)..)
+        .take_while(|(key, _)| key.owner() == player)
+        .collect();
     for (wallet, baseline) in wallets {
         let found = inputs.store.wallet_request(wallet, &key).await;
         if let Some(Some(row)) = findings.report_if_corrupt(&FindingLocation::wallet(wallet.clone()), found)?

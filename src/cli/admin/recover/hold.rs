@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{bail, ensure};
 
 use crate::cli::exit::CLEAN;
 use crate::store::Store;
@@ -18,10 +18,6 @@ const TIME_TO_FOLLOW: Duration = Duration::from_secs(2);
 
 const CAUSE: &str = "an operator has begun a restore";
 
-pub(super) fn stamp_store(store: &dyn Store) -> anyhow::Result<&dyn StampStore> {
-    store.parts().stamps.context("this kind of database cannot be held")
-}
-
 pub(super) async fn require_finished_upgrade(store: &dyn Store) -> anyhow::Result<()> {
     ensure!(
         store.oldest_dealer_schema().await? >= SCHEMA_OF_HOLDS,
@@ -33,7 +29,7 @@ pub(super) async fn require_finished_upgrade(store: &dyn Store) -> anyhow::Resul
 
 /// Stores the hold, and waits until the running dealers have had time to stop.
 pub(super) async fn store_hold(store: &dyn Store) -> anyhow::Result<()> {
-    stamp_store(store)?.mark_lost(CAUSE).await?;
+    store.parts().stamps.mark_lost(CAUSE).await?;
     if store.is_shared() {
         tokio::time::sleep(TIME_TO_FOLLOW).await;
     }
@@ -57,7 +53,7 @@ pub(super) async fn accept_move(store: Arc<dyn Store>, witness: Option<Witness>)
     }
 
     // Replace the stamps even without a hold, because the dealers may use another address than this command.
-    stamp_store(&*store)?.replace_stamps(None).await?;
+    store.parts().stamps.replace_stamps(None).await?;
 
     match hold {
         Some(_) => say!("the hold has ended, and dealers may serve this database"),

@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 
 use super::level::SetLevel;
 use crate::dealer::InvalidFields;
+use crate::encoding;
 use crate::grpc::{Call, JsonMembers, read_json_members};
 use crate::input;
 use crate::text::describe_lookalike;
@@ -66,7 +67,9 @@ pub(super) fn read_list(path: &Path) -> anyhow::Result<Vec<Line>> {
     let is_stdin = path == Path::new("-");
     let source = if is_stdin { "standard input".to_owned() } else { path.display().to_string() };
     let bytes = if is_stdin { read_stdin() } else { input::read_file_with_limit(path, MAX_KIB) };
-    let text = bytes.and_then(input::decode_text).with_context(|| format!("cannot read the list from {source}"))?;
+    let text = bytes
+        .and_then(|bytes| Ok(input::remove_inner_marks(&encoding::decode(&bytes).strict()?)))
+        .with_context(|| format!("cannot read the list from {source}"))?;
     // An empty list would end the hold although payments may be missing.
     ensure!(
         !text.is_empty(),

@@ -54,7 +54,7 @@ read, voided or settled, 2 wrong usage or input, or the database is not set up f
 unavailable.")]
 #[command(group = ArgGroup::new("step").args(["hold", "old", "resume", "moved"])
     .conflicts_with_all(["dry_run", "void_dealt_before", "stop_play", "reason", "request_id"]))]
-pub(in crate::cli) struct Options {
+pub(in crate::cli) struct RecoverArgs {
     /// Hold the room, so that no dealer serves this database until --resume. Running dealers stop. This cannot be
     /// undone: --resume voids the open hands and starts a new log, even if nothing was lost.
     #[arg(long, conflicts_with = "departure_choice")]
@@ -70,8 +70,18 @@ pub(in crate::cli) struct Options {
     /// dealers were stopped before the copy was made.
     #[arg(long, conflicts_with = "departure_choice")]
     moved: bool,
+    /// The database, in the same format as for `serve`.
+    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
+    database: String,
+    /// The Postgres connection options.
     #[command(flatten)]
-    common: RecoverArgs,
+    postgres: PostgresConfig,
+    /// The deck keys, which are needed only to void a hand, and for tables with `open_decks`.
+    #[command(flatten)]
+    keys: KeysConfig,
+    /// List the open hands without changing any.
+    #[arg(long)]
+    dry_run: bool,
     #[command(flatten)]
     log_keys: LogKeysConfig,
     #[command(flatten)]
@@ -84,55 +94,30 @@ pub(in crate::cli) struct Options {
     stop: StopArgs,
 }
 
-impl Options {
+impl RecoverArgs {
     fn load_witness(&self, url: &DatabaseUrl) -> Option<Witness> {
-        WitnessFile::locate(url, &self.common.keys, &self.log_keys, &self.witness)?.load()
+        WitnessFile::locate(url, &self.keys, &self.log_keys, &self.witness)?.load()
     }
 }
 
-/// The options of `recover` without those for a restore.
-#[derive(Clone, Debug, clap::Args)]
-pub struct RecoverArgs {
-    /// The database, in the same format as for `serve`.
-    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
-    pub database: String,
-    /// The Postgres connection options.
-    #[command(flatten)]
-    pub postgres: PostgresConfig,
-    /// The deck keys, which are needed only to void a hand, and for tables with `open_decks`.
-    #[command(flatten)]
-    pub keys: KeysConfig,
-    /// List the open hands without changing any.
-    #[arg(long)]
-    pub dry_run: bool,
-}
+/// Runs a step of a restore, or else lists the open hands and settles those that are due.
+pub(in crate::cli) async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
+    let url = DatabaseUrl::parse(&args.database)?;
+    let postgres = &args.postgres;
 
-/// Lists open hands, and settles those that are due.
-///
-/// # Errors
-/// If the database cannot be opened, or fails.
-pub async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
-    run_on_hands(args, None, &StopArgs::default()).await
-}
-
-/// Like [`run`], but with all command-line options.
-pub(in crate::cli) async fn run_with(options: &Options) -> anyhow::Result<u8> {
-    let url = DatabaseUrl::parse(&options.common.database)?;
-    let postgres = &options.common.postgres;
-
-    if options.hold {
+    if args.hold {
         Box::pin(with_store(&url, postgres, Mode::Write, hold::hold_room)).await
-    } else if options.list.old.is_some() {
-        list::run(&options.list, &url, postgres, options.load_witness(&url).as_ref()).await
-    } else if options.moved {
+    } else if args.list.old.is_some() {
+        list::run(&args.list, &url, postgres, args.load_witness(&url).as_ref()).await
+    } else if args.moved {
         // An unreadable witness is only logged, and the operator must learn that the move was checked without it.
-        let witness = with_warnings_printed(async { options.load_witness(&url) }).await;
+        let witness = with_warnings_printed(async { args.load_witness(&url) }).await;
         Box::pin(with_store(&url, postgres, Mode::Write, |store| hold::accept_move(store, witness))).await
-    } else if let Some(file) = &options.resume {
-        let restore = resume::Restore::read_inputs(options, &url, file)?;
+    } else if let Some(file) = &args.resume {
+        let restore = resume::Restore::read_inputs(args, &url, file)?;
         Box::pin(with_store(&url, postgres, Mode::Write, |store| restore.run(store))).await
     } else {
-        Box::pin(run_on_hands(&options.common, options.void_dealt_before, &options.stop)).await
+        Box::pin(run_on_hands(args)).await
     }
 }
 
@@ -157,8 +142,8 @@ fn load_deck_keys(url: &DatabaseUrl, config: &KeysConfig) -> anyhow::Result<Seal
     })
 }
 
-async fn run_on_hands(args: &RecoverArgs, void_dealt_before: Option<Time>, stop: &StopArgs) -> anyhow::Result<u8> {
-    let stop = stop.to_request()?;
+async fn run_on_hands(args: &RecoverArgs) -> anyhow::Result<u8> {
+    let stop = args.stop.to_request()?;
     let url = DatabaseUrl::parse(&args.database)?;
     let keys = load_deck_keys(&url, &args.keys)?;
 
@@ -166,7 +151,7 @@ async fn run_on_hands(args: &RecoverArgs, void_dealt_before: Option<Time>, stop:
     with_store(&url, &args.postgres, mode, |store| async move {
         let dealer = Dealer::new(store, World::system(), keys, Decks::OsEntropy);
         // `now` is read from the dealer's clock, which stamped the deals. This machine's clock may differ.
-        let void_before = void_dealt_before.map(|time| resolve_time(time, dealer.time())).transpose();
+        let void_before = args.void_dealt_before.map(|time| resolve_time(time, dealer.time())).transpose();
         let void_before = void_before.context("--void-dealt-before")?;
 
         match &stop {

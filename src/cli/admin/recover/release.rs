@@ -49,7 +49,7 @@ impl LogKeyFiles {
     pub async fn verify_log(&self, store: &Arc<dyn Store>) -> anyhow::Result<Option<VerifiedLog>> {
         let log = Log::new(Arc::clone(store), Vec::new());
         if self.roots.is_empty() {
-            return match log.log_store()?.read_log_state().await?.checkpoint {
+            return match log.log_store().read_log_state().await?.checkpoint {
                 None => Ok(None),
                 Some(_) => Err(anyhow!(
                     "the log is signed, but no log key was given, so nothing was changed. Add --tlog-key-file, or the \

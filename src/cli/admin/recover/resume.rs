@@ -12,7 +12,7 @@ use super::hands::{VOID_REASON, read_open_hands, recover_hands};
 use super::lines::{Action, Line, read_list};
 use super::release::LogKeyFiles;
 use super::shared::LOST_HANDS_WARNING;
-use super::{CALLER, Options, hold, load_deck_keys, release, repeat, stop};
+use super::{CALLER, RecoverArgs, hold, load_deck_keys, release, repeat, stop};
 use crate::cli::args::database::require_unique_keys;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
 use crate::cli::output::warn;
@@ -38,12 +38,12 @@ pub(super) struct Restore {
 }
 
 impl Restore {
-    pub fn read_inputs(options: &Options, url: &DatabaseUrl, list: &Path) -> anyhow::Result<Restore> {
+    pub fn read_inputs(args: &RecoverArgs, url: &DatabaseUrl, list: &Path) -> anyhow::Result<Restore> {
         Ok(Restore {
             lines: read_list(list)?,
-            deck_keys: load_deck_keys(url, &options.common.keys)?,
-            log_keys: LogKeyFiles::load(url, &options.log_keys)?,
-            witness: options.load_witness(url),
+            deck_keys: load_deck_keys(url, &args.keys)?,
+            log_keys: LogKeyFiles::load(url, &args.log_keys)?,
+            witness: args.load_witness(url),
         })
     }
 
@@ -51,7 +51,7 @@ impl Restore {
         let Restore { lines, deck_keys, log_keys, witness } = self;
         let witnessed_release = witness.as_ref().and_then(|witness| witness.release);
 
-        let stamps = hold::stamp_store(&*store)?.read_stamps().await?;
+        let stamps = store.parts().stamps.read_stamps().await?;
         if Guard::new(Arc::clone(&store), witness).inspect().await?.is_none() {
             bail!(describe_missing_hold(stamps.last_release()));
         }
@@ -75,7 +75,7 @@ impl Restore {
         if let Some(log) = log {
             log_keys.start_new_log(&store, &log, time).await?;
         }
-        hold::stamp_store(&*store)?.replace_stamps(Some(time)).await?;
+        store.parts().stamps.replace_stamps(Some(time)).await?;
 
         say!("the hold has ended, and play is stopped");
         say!("Start the dealers, unless they are waiting. When your platform is ready, run `razz-dealer resume-play`.");
@@ -129,7 +129,12 @@ async fn find_playable_hands(dealer: &Dealer) -> Result<Vec<HandId>, DealerError
             Ok(PendingStep::Player(_) | PendingStep::Cuts(_)) => playable.push(hand.id),
             Ok(PendingStep::Settle(_)) => {}
             // No dealer can load this hand either, and one damaged table must not keep the whole room closed.
-            Err(DealerError::Corrupt(_) | DealerError::Store(StoreError::Corrupt(_))) => warn(&format!(
+            Err(
+                DealerError::Corrupt(_)
+                | DealerError::Store(
+                    StoreError::Corrupt(_) | StoreError::MissingMonth(_) | StoreError::RejectedChange(_),
+                ),
+            ) => warn(&format!(
                 "warning: hand {} is damaged, so it stays open, and nobody can play it. Its cards may be known: if you \
                  repair it, void it before play resumes",
                 hand.id

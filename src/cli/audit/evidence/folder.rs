@@ -122,7 +122,7 @@ fn save_evidence(path: &Path, response: &pb::GetEvidenceResponse) -> anyhow::Res
 }
 
 /// Prints the counts, and the command that verifies the folder.
-async fn print_summary(args: &EvidenceArgs, source: &mut HandSource, counts: &Counts) {
+async fn print_summary(args: &EvidenceArgs, source: &HandSource, counts: &Counts) {
     let Counts { written, existing, postponed, failed } = *counts;
     say!("Evidence: {written} written, {existing} already there, {} missing.", postponed + failed);
     if postponed > 0 {

@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use anyhow::Context;
 use tokio::time::sleep;
+use tonic::Status;
 use uuid::Uuid;
 
 use super::opening::OpeningArgs;
 use super::output::Output;
-use super::source::{HandSource, SourceArgs, error_reason};
+use super::source::{HandSource, Location, SourceArgs, error_reason};
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::parse_hand;
 use crate::cli::args::{held_database, log_keys, parse_player};
@@ -20,6 +21,7 @@ use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, WitnessConfig};
+use crate::dealer::DealerError;
 use crate::engine::PlayerId;
 use crate::evidence::Signer;
 use crate::os::shell_quote_if_needed;
@@ -138,11 +140,11 @@ async fn write_evidence(
     Ok(())
 }
 
-async fn print_verify_hint(source: &mut HandSource, arguments: &str) {
+async fn print_verify_hint(source: &HandSource, arguments: &str) {
     warn(&format!("check it with: razz-dealer verify {arguments} --verifier-key KEY"));
     warn("KEY is the verifier key that the house has published");
     // Ignore errors: the evidence is already written, and the keys are only a hint.
-    let latest = source.get_checkpoint(pb::GetCheckpointRequest::default()).await.unwrap_or_default();
+    let latest = source.call(pb::GetCheckpointRequest::default()).await.unwrap_or_default();
     for key in latest.verifier_keys {
         warn(&format!("the dealer reports its verifier key as {key}"));
     }
@@ -155,7 +157,7 @@ async fn sign_or_wait_for_evidence(
     source: &mut HandSource,
     request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
-    let mut response = source.get_evidence(request.clone()).await;
+    let mut response = source.call(request.clone()).await;
     let needs_newer_checkpoint = is_not_logged(&response);
     if !needs_newer_checkpoint {
         return explain_log_never_signed(source, response);
@@ -165,10 +167,10 @@ async fn sign_or_wait_for_evidence(
     Box::pin(reopen_database_for_signing(args, source)).await.context("the hand is not in the signed log yet")?;
     let no_dealer_runs = is_database_without_dealer(source);
     if can_sign_log(source)
-        && let HandSource::Database { direct, .. } = source
+        && let Location::Database { dealer, .. } = &source.location
     {
-        direct.catch_up_log().await?;
-        response = source.get_evidence(request.clone()).await;
+        dealer.log().catch_up().await.map_err(|error| Status::from(DealerError::from(error)))?;
+        response = source.call(request.clone()).await;
     }
 
     // Fail at once, because nobody could sign the log while this command waits.
@@ -184,7 +186,7 @@ fn explain_log_never_signed<T>(source: &HandSource, response: anyhow::Result<T>)
     if is_database_without_dealer(source)
         && has_error_reason(&response, "LOG_NOT_SIGNED")
         && !has_signing_key(source)
-        && let HandSource::Database { url, .. } = source
+        && let Location::Database { url, .. } = &source.location
     {
         anyhow::bail!("database {url}: its log is not signed. Run `razz-dealer serve` once to start signing it");
     }
@@ -193,7 +195,7 @@ fn explain_log_never_signed<T>(source: &HandSource, response: anyhow::Result<T>)
 
 /// Repeats `request` up to `MAX_RETRIES` times, while the latest `response` says that the hand is not logged yet.
 async fn retry_until_logged(
-    source: &mut HandSource,
+    source: &HandSource,
     request: &pb::GetEvidenceRequest,
     mut response: anyhow::Result<pb::GetEvidenceResponse>,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
@@ -205,14 +207,14 @@ async fn retry_until_logged(
             warn("waiting for a dealer to sign the log");
         }
         sleep(RETRY_DELAY).await;
-        response = source.get_evidence(request.clone()).await;
+        response = source.call(request.clone()).await;
     }
     response
 }
 
 /// Fails if `source` is a held database, because signing it could give its log a second history.
 async fn ensure_not_held(args: &EvidenceArgs, source: &HandSource) -> anyhow::Result<()> {
-    let HandSource::Database { url, .. } = source else { return Ok(()) };
+    let Location::Database { url, .. } = &source.location else { return Ok(()) };
     let store = database::open(url, &args.source.postgres, Mode::Read).await?;
     let hold = held_database::inspect(&store, url, &args.log_keys, &args.witness).await;
     store.close().await;
@@ -221,34 +223,34 @@ async fn ensure_not_held(args: &EvidenceArgs, source: &HandSource) -> anyhow::Re
 
 /// Reopens an SQLite database for writing, if this command has the log's signing key and no dealer is using the file.
 async fn reopen_database_for_signing(args: &EvidenceArgs, source: &mut HandSource) -> anyhow::Result<()> {
-    let HandSource::Database { direct, url: DatabaseUrl::Sqlite(path), .. } = source else { return Ok(()) };
-    if direct.0.log().verifiers().count() == 0 || sqlite::has_writer(path) {
+    let Location::Database { dealer, url: DatabaseUrl::Sqlite(path), .. } = &source.location else { return Ok(()) };
+    if dealer.log().verifiers().count() == 0 || sqlite::has_writer(path) {
         return Ok(());
     }
     // Check the read-only flag explicitly, because root could write to the file regardless.
     if path.metadata()?.permissions().readonly() {
         return Err(sqlite::read_only_error(path).into());
     }
-    direct.0.store().close().await;
+    dealer.store().close().await;
     *source = args.source.open_with_log_keys(Mode::WriteIfUnlocked, |url| args.log_keys(url)).await?;
     Ok(())
 }
 
 /// Whether `source` is a database that is known to have no running dealer.
 fn is_database_without_dealer(source: &HandSource) -> bool {
-    let HandSource::Database { direct, url, .. } = source else { return false };
-    let is_sole_writer = !direct.0.store().is_shared();
+    let Location::Database { dealer, url, .. } = &source.location else { return false };
+    let is_sole_writer = !dealer.store().is_shared();
     is_sole_writer || matches!(url, DatabaseUrl::Sqlite(path) if !sqlite::has_writer(path))
 }
 
 fn has_signing_key(source: &HandSource) -> bool {
-    matches!(source, HandSource::Database { direct, .. } if direct.0.log().verifiers().count() > 0)
+    matches!(&source.location, Location::Database { dealer, .. } if dealer.log().verifiers().count() > 0)
 }
 
 /// Whether this command can sign the log. With SQLite, only the one process that writes to the file can do so.
 fn can_sign_log(source: &HandSource) -> bool {
-    let HandSource::Database { direct, url, .. } = source else { return false };
-    let is_sole_writer = !direct.0.store().is_shared();
+    let Location::Database { dealer, url, .. } = &source.location else { return false };
+    let is_sole_writer = !dealer.store().is_shared();
     has_signing_key(source) && (is_sole_writer || !matches!(url, DatabaseUrl::Sqlite(_)))
 }
 

@@ -12,6 +12,7 @@ use crate::cli::args::error_hints;
 use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::audit::verify::{format_hand_list, hand_list};
 use crate::cli::output::{format_error_chain, warn};
+use crate::client::Pager;
 use crate::engine::PlayerId;
 use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
 use crate::ledger::{HandId, TableId};
@@ -30,7 +31,7 @@ pub(super) type PlayedHand<'a> = (TableHandNumber, HandId, &'a PlayerId);
 /// Finds the hands that have no receipt, prints them, and lists them in a file in `folder`. Warns if the search is
 /// incomplete.
 pub(super) async fn report_hands_without_receipt<'a>(
-    source: &mut HandSource,
+    source: &HandSource,
     receipts: &'a Receipts,
     folder: &Path,
 ) -> anyhow::Result<Vec<PlayedHand<'a>>> {
@@ -64,7 +65,7 @@ pub(super) async fn report_hands_without_receipt<'a>(
 }
 
 async fn search_player_hands<'a>(
-    source: &mut HandSource,
+    source: &HandSource,
     receipts: &Receipts,
     player: &'a PlayerId,
     found: &mut Vec<PlayedHand<'a>>,
@@ -77,11 +78,13 @@ async fn search_player_hands<'a>(
         all_currencies: true,
         ..Default::default()
     };
-    let mut request = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() };
+    let mut pages =
+        Pager::new(pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, page_token: String::new() });
 
     let mut damaged = 0;
     for _ in 0..MAX_PAGES {
-        let page = timeout(FETCH_TIMEOUT, fetch_page(source, &request)).await.context("the request timed out")??;
+        let page = timeout(FETCH_TIMEOUT, pages.next(|request| fetch_page(source, request))).await;
+        let Some(page) = page.context("the request timed out")?? else { break };
         damaged += page.damaged_hand_ids.len();
         for hand in &page.hands {
             match parse_hand_ids(hand) {
@@ -90,20 +93,19 @@ async fn search_player_hands<'a>(
                 None => damaged += 1,
             }
         }
-
-        if page.next_page_token.is_empty() {
-            ensure!(damaged == 0, "{damaged} of the hands in the house's list cannot be read");
-            return Ok(());
-        }
-        request.page_token = page.next_page_token;
     }
 
-    anyhow::bail!("the list of hands is too long: only its newest {MAX_PAGES} pages of {PAGE_SIZE} were searched")
+    ensure!(
+        pages.is_done(),
+        "the list of hands is too long: only its newest {MAX_PAGES} pages of {PAGE_SIZE} were searched"
+    );
+    ensure!(damaged == 0, "{damaged} of the hands in the house's list cannot be read");
+    Ok(())
 }
 
-async fn fetch_page(source: &mut HandSource, request: &pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {
+async fn fetch_page(source: &HandSource, request: pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {
     loop {
-        let response = source.list_hands(request.clone()).await;
+        let response = source.call(request.clone()).await;
         if !has_error_reason(&response, "RATE_LIMITED") {
             return response;
         }

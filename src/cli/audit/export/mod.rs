@@ -4,28 +4,22 @@ mod period;
 
 use std::path::PathBuf;
 
-use anyhow::Context;
+use jiff::tz::TimeZone;
 
-pub(in crate::cli) use self::period::Options;
-use self::period::parse_time;
-use super::output::Output;
-use super::source;
-use crate::cli::args::access::AccessArgs;
+use self::period::{Bound, parse_bound};
+use super::output::{HandFolder, Output};
+use super::source::{HandSource, SourceArgs};
 use crate::cli::args::currencies::CurrenciesInUse;
 use crate::cli::args::database::Mode;
-use crate::cli::args::{parse_currency, parse_player, parse_table};
+use crate::cli::args::times::Time;
+use crate::cli::args::{parse_currency, parse_player, parse_table, zone};
 use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::files::PRIVATE_MODE;
-use crate::cli::output::warn;
-use crate::client::{self, Address};
-use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
-use crate::dealer::Dealer;
-use crate::engine::{Currencies, Currency, Micros, PlayerId, Viewer};
-use crate::grpc::ended_hand;
-use crate::history::phh;
+use crate::cli::output::{format_error_chain, warn};
+use crate::client::{self};
+use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
 use crate::pb::{self, ExportFormat};
-use crate::store::{HandEnd, HandQuery};
 use crate::text::escape_for_terminal;
 
 /// Options of `export`.
@@ -61,25 +55,12 @@ delete. A hand that is damaged, or whose deck key is missing, is reported on sta
 Exit codes: 0 all hands were written, 2 wrong usage, the file already exists, or a hand cannot be read, 3 the service or
 the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
 pub struct ExportArgs {
-    /// The address of the service.
-    #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:50051")]
-    pub connect: Address,
-    /// TLS and authentication options for the service.
     #[command(flatten)]
-    pub access: AccessArgs,
-    /// Read this database directly instead of a service. The URL has the same format as for `serve`.
-    #[arg(long, value_name = "URL", conflicts_with = "connect")]
-    pub database: Option<String>,
-    /// Postgres connection options.
-    #[command(flatten)]
-    pub postgres: PostgresConfig,
-    /// The keys that encrypt the decks.
-    #[command(flatten)]
-    pub keys: KeysConfig,
+    source: SourceArgs,
     /// The output format.
     #[arg(long)]
     pub format: Format,
-    /// The file to write, or `-` for standard output. For PHH with --database, this can also be an existing folder,
+    /// The file to write, or `-` for standard output. For PHH, this can also be an existing folder,
     /// which gets one `.phh` file for each hand. Use the extension `.phhs` for a PHH file with several hands. Existing
     /// files are not overwritten. Only their owner can read the new files.
     #[arg(long, value_name = "PATH")]
@@ -91,11 +72,11 @@ pub struct ExportArgs {
     #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
     pub table: Option<TableId>,
     /// Export only hands that began at or after this time: 2027-01-31, "2027-01-31 18:00", yesterday, 7d, or RFC 3339.
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
-    pub from: Option<Micros>,
+    #[arg(long, value_name = "TIME", value_parser = parse_bound)]
+    from: Option<Bound>,
     /// Export only hands that began before this time.
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
-    pub until: Option<Micros>,
+    #[arg(long, value_name = "TIME", value_parser = parse_bound)]
+    until: Option<Bound>,
     /// Export only hands in this currency. Defaults to the currency of --table, or else to the default currency.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     pub currency: Option<Currency>,
@@ -105,13 +86,15 @@ pub struct ExportArgs {
     /// Include the cards that this player may see. By default, the export shows only public cards.
     #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
     pub as_player: Option<PlayerId>,
+    /// Export only hands that began on this day, e.g. yesterday.
+    #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
+    day: Option<Time>,
+    /// The time zone of --from, --until and --day. Defaults to UTC. Exported times are unchanged.
+    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    time_zone: Option<TimeZone>,
 }
 
 impl ExportArgs {
-    fn currencies(&self) -> Currencies {
-        if self.all_currencies { Currencies::All } else { Currencies::One(self.currency.clone().unwrap_or_default()) }
-    }
-
     /// Returns the name given with `--currency`, or an empty string if there is none.
     fn currency_name(&self) -> &str {
         self.currency.as_ref().map_or("", Currency::as_str)
@@ -130,7 +113,7 @@ impl ExportArgs {
     fn open_output(&self) -> anyhow::Result<Output> {
         // Every export is personal data, and a player's token adds her hidden cards even without `--as-player`.
         if self.is_folder() {
-            return Ok(Output::Folder { path: self.out.clone(), mode: PRIVATE_MODE, drafts: Vec::new() });
+            return Ok(Output::Folder(HandFolder::new(&self.out)));
         }
         let is_single = self.out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("phh"));
         let is_stream = self.out.metadata().is_ok_and(|found| !found.is_file());
@@ -169,79 +152,18 @@ impl From<Format> for ExportFormat {
 /// # Errors
 /// Fails if the database cannot be opened or read, or if a file cannot be written.
 pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
-    let Some(url) = &args.database else { return export_from_service(&args).await };
-    let url = DatabaseUrl::parse(url)?;
-    let dealer = source::open_dealer(&url, &args.postgres, &args.keys, Mode::Read).await?;
-    let outcome = export_from_database(&dealer, &url, &args).await;
-    dealer.store().close().await;
+    let request = build_request(&args)?;
+    let source = args.source.open(Mode::Read).await?;
+    let outcome = Box::pin(export(&args, &source, request)).await;
+    source.close().await;
     outcome
 }
 
-async fn export_from_database(dealer: &Dealer, url: &DatabaseUrl, args: &ExportArgs) -> anyhow::Result<u8> {
-    let format = ExportFormat::from(args.format);
-    let viewer = args.as_player.clone().map_or(Viewer::Public, Viewer::Player);
-    let query = HandQuery {
-        player: args.player.clone(),
-        table: args.table,
-        from: args.from,
-        until: args.until,
-        currencies: args.currencies(),
-    };
-    let mut export = dealer
-        .begin_export(query, viewer.clone(), HandEnd::default())
-        .with_table_lookup(format.needs_table_details())
-        .with_actors(format.has_actors());
-
+async fn export(args: &ExportArgs, source: &HandSource, request: pb::ExportHandsRequest) -> anyhow::Result<u8> {
     let mut output = args.open_output()?;
     let mut counts = Counts::default();
-    output.append(&format.file_header(export.currencies()))?;
-
-    while let Some(hands) = dealer.export_batch(&mut export).await.with_context(|| format!("database {url}"))? {
-        for (end, hand) in hands {
-            let text = match hand {
-                Ok(hand) if matches!(output, Output::Folder { .. }) => {
-                    ended_hand(hand.history, &viewer).and_then(|ended| phh::write(&ended, hand.level))
-                }
-                Ok(hand) => format.format_hand(&viewer, export.currencies(), hand),
-                Err(error) => {
-                    warn(&format!("hand {} is left out: {error}", end.hand));
-                    counts.damaged += 1;
-                    continue;
-                }
-            };
-
-            let Some(text) = text else {
-                counts.voided += 1;
-                continue;
-            };
-            let is_pipe_open = output.add_hand(end.hand, &text)?;
-            if !is_pipe_open {
-                return Ok(counts.exit_code());
-            }
-            counts.written += 1;
-        }
-    }
-
-    if args.may_omit_currencies() {
-        CurrenciesInUse::read_from_database(dealer).await.warn_if_omitted();
-    }
-    finish_export(output, counts, args)
-}
-
-/// Streams an export from the service to the output.
-async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
-    anyhow::ensure!(
-        !args.is_folder(),
-        "{}: exporting to a folder requires --database; with --connect, export to a .phhs file",
-        args.out.display()
-    );
-
-    let mut output = args.open_output()?;
-    let mut counts = Counts::default();
-
-    let explain = |status| client::explain_connection_loss(status, &args.connect);
-    let mut client = args.access.connect(&args.connect).await?;
-    let mut parts = client.histories.export_hands(build_request(args)).await.map_err(explain)?.into_inner();
+    let mut histories = source.client.histories.clone();
+    let mut parts = histories.export_hands(request).await.map_err(|status| source.explain(status))?.into_inner();
 
     let failure = loop {
         let part = match parts.message().await {
@@ -260,45 +182,40 @@ async fn export_from_service(args: &ExportArgs) -> anyhow::Result<u8> {
     if let Some(status) = failure {
         // If the error lists the IDs of damaged hands, the service has sent all other hands. Any other error fails the
         // export.
-        let Some(ids) = client::error_info_value(&status, "hand_ids") else { return Err(explain(status).into()) };
+        let Some(ids) = client::error_info_value(&status, "hand_ids") else { return Err(source.explain(status)) };
         for id in ids.split(',') {
             warn(&format!("hand {id} is left out"));
             counts.damaged += 1;
         }
-        warn(status.message());
+        warn(&format_error_chain(&source.explain(status)));
     }
 
     if args.may_omit_currencies()
-        && let Ok(response) = client.wallets.list_wallets(CurrenciesInUse::request()).await
+        && let Ok(response) = source.call(CurrenciesInUse::request()).await
     {
-        CurrenciesInUse::from_response(response.into_inner()).warn_if_omitted();
+        CurrenciesInUse::from_response(response).warn_if_omitted();
     }
     finish_export(output, counts, args)
 }
 
-fn build_request(args: &ExportArgs) -> pb::ExportHandsRequest {
+fn build_request(args: &ExportArgs) -> anyhow::Result<pb::ExportHandsRequest> {
     let text = |id: Option<&dyn ToString>| id.map(ToString::to_string).unwrap_or_default();
-    let time = |at: Option<Micros>| {
-        at.map(|Micros(at)| prost_types::Timestamp {
-            seconds: at.div_euclid(1_000_000),
-            nanos: i32::try_from(at.rem_euclid(1_000_000) * 1000).unwrap_or_default(),
-        })
-    };
+    let [start_time, end_time] = args.period()?.map(|time| time.map(pb::timestamp));
 
     let filter = pb::HandFilter {
         player_id: text(args.player.as_ref().map(|id| id as &dyn ToString)),
         table_id: text(args.table.as_ref().map(|id| id as &dyn ToString)),
-        start_time: time(args.from),
-        end_time: time(args.until),
+        start_time,
+        end_time,
         currency: args.currency_name().to_owned(),
         all_currencies: args.all_currencies,
     };
-    pb::ExportHandsRequest {
+    Ok(pb::ExportHandsRequest {
         format: ExportFormat::from(args.format).into(),
         filter: Some(filter),
         as_player: text(args.as_player.as_ref().map(|id| id as &dyn ToString)),
         resume_token: String::new(),
-    }
+    })
 }
 
 /// How many hands were exported, and how many were left out because they were voided or could not be read.

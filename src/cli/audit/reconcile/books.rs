@@ -97,10 +97,7 @@ impl BooksFile {
     /// audit may not see later commits.
     pub async fn begin(&self, store: &dyn Store) -> anyhow::Result<ReplayedBooks> {
         let own_time = Micros(World::system().now());
-        let replayed = match store.parts().reports {
-            Some(reports) => reports.last_replayed_commit().await?,
-            None => None,
-        };
+        let replayed = store.parts().reports.last_replayed_commit().await?;
         let read_at = ReadTime { now: store.now().map_or(own_time, |now| now.min(own_time)), replayed };
 
         let [start, end] = [self.period.from, self.period.until].map(|at| at.map(|at| Micros(at.as_microsecond())));

@@ -4,8 +4,9 @@
 use sha2::{Digest, Sha256};
 
 use crate::cli::args::parse_table;
-use crate::engine::{Currency, PlayerId};
-use crate::ledger::{PlayerResult, TableId};
+use crate::engine::Currency;
+use crate::engine::PlayerId;
+use crate::ledger::{PlayerResult, TableId, WalletKey};
 use crate::pb::{self, FindingType};
 use crate::record::{ChainedRecord, Seq};
 use crate::replay::PlayedHand;
@@ -32,7 +33,7 @@ struct FindingHasher<'a> {
 impl FindingHasher<'_> {
     async fn add_referenced_records(&mut self, finding: &pb::Finding) -> Result<(), StoreError> {
         let before = u64::from(finding.seq.unsigned_abs()).checked_sub(1).map(Seq);
-        let wallet = PlayerId::from_wallet_key(&finding.player_id).zip(Currency::new(&finding.currency));
+        let wallet = PlayerId::new(&finding.player_id).zip(Currency::new(&finding.currency));
 
         match (parse_table(&finding.table_id), wallet, before) {
             (Ok(table), ..) if !finding.hand_id.is_empty() => self.add_hand(table, finding).await,
@@ -43,7 +44,7 @@ impl FindingHasher<'_> {
                 self.add_transfer(TransferScope::Table(table), before).await
             }
             (_, Some((player, currency)), Some(before)) => {
-                self.add_transfer(TransferScope::wallet(player.wallet_key(&currency)), before).await
+                self.add_transfer(TransferScope::wallet(WalletKey::new(&player, &currency)), before).await
             }
             // The finding does not refer to a record. It may be about a balance or a total, for example.
             _ => Ok(()),

@@ -38,28 +38,7 @@ use crate::record::Micros;
 use crate::store::{Store, StoreError};
 use crate::world::World;
 
-/// Options of `reconcile` for checking a database directly.
-#[derive(Clone, Debug, clap::Args)]
-struct ReconcileArgs {
-    /// The database to check. The URL has the same format as for `serve`.
-    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
-    database: String,
-    /// Postgres connection options.
-    #[command(flatten)]
-    postgres: PostgresConfig,
-    /// Check only this table and its hands.
-    #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
-    table: Option<TableId>,
-    /// Print one JSON object per line: one for each finding, and one for the summary.
-    #[arg(long)]
-    json: bool,
-    /// Exit with code 4 if a warning needs a person, such as a withdrawal during a suspension, or a part that could not
-    /// be checked. With --state, each warning about a record does that only once.
-    #[arg(long, env = "RAZZ_FAIL_ON_WARNINGS", value_parser = parse_switch)]
-    fail_on_warnings: bool,
-}
-
-/// All options of `reconcile`.
+/// Options of `reconcile`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(
     override_usage = "razz-dealer reconcile [OPTIONS] --database <URL>\n       \
@@ -98,12 +77,26 @@ Exit codes: 0 no findings, 1 findings, 2 wrong usage, a checkpoint, key or state
 may not read the staff records, or a database or service that is not set up for this check, 3 the database or the
 service is unavailable, 4 with --fail-on-warnings, a warning needs a person."
 )]
-pub(in crate::cli) struct Options {
+pub(in crate::cli) struct ReconcileArgs {
     // This field must come first, because parsing the other fields removes their values from `ArgMatches`.
     #[command(flatten)]
     typed: ExplicitOptions,
+    /// The database to check. The URL has the same format as for `serve`.
+    #[arg(long, env = "RAZZ_DATABASE", value_name = "URL", hide_env_values = true)]
+    database: String,
+    /// Postgres connection options.
     #[command(flatten)]
-    args: ReconcileArgs,
+    postgres: PostgresConfig,
+    /// Check only this table and its hands.
+    #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
+    table: Option<TableId>,
+    /// Print one JSON object per line: one for each finding, and one for the summary.
+    #[arg(long)]
+    json: bool,
+    /// Exit with code 4 if a warning needs a person, such as a withdrawal during a suspension, or a part that could not
+    /// be checked. With --state, each warning about a record does that only once.
+    #[arg(long, env = "RAZZ_FAIL_ON_WARNINGS", value_parser = parse_switch)]
+    fail_on_warnings: bool,
     /// Ask the service at this address to check its database. `RAZZ_DATABASE` is then ignored.
     #[arg(long, value_name = "HOST:PORT")]
     connect: Option<Address>,
@@ -186,37 +179,37 @@ impl clap::Args for ExplicitOptions {
 }
 
 /// Reconciles, prints the findings, and returns the exit code.
-pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
-    match (&options.connect, options.args.database.is_empty()) {
+pub(in crate::cli) async fn run(args: ReconcileArgs) -> anyhow::Result<u8> {
+    match (&args.connect, args.database.is_empty()) {
         (None, true) => anyhow::bail!(
             "no database was specified: use --database <URL>, or --connect <HOST:PORT> for a running service"
         ),
-        (Some(_), _) if options.typed.database => {
+        (Some(_), _) if args.typed.database => {
             anyhow::bail!("--database conflicts with --connect: use only one of them")
         }
         _ => {}
     }
 
-    options.decks.validate()?;
+    args.decks.validate()?;
 
-    let books = options.books.resolve(options.state.is_some() && !options.full)?;
-    let extent = if options.full { Extent::Full } else { Extent::New };
-    let saved = match &options.state {
+    let books = args.books.resolve(args.state.is_some() && !args.full)?;
+    let extent = if args.full { Extent::Full } else { Extent::New };
+    let saved = match &args.state {
         Some(path) => {
             let (file, state) = StateFile::open(path, extent).await?;
-            let acknowledge = options.acknowledge.clone();
-            let reason = options.reason.clone().unwrap_or_default();
+            let acknowledge = args.acknowledge.clone();
+            let reason = args.reason.clone().unwrap_or_default();
             Some(StateContext { file, state, extent, acknowledge, reason })
         }
         None => None,
     };
 
     // Read the checkpoints before the audit starts, so that the audited log has every leaf that they cover.
-    let saved_checkpoints = Checkpoints::read(&options.checkpoint, &options.verifier_keys)?;
-    if let Some(address) = &options.connect {
-        return check_via_service(address, &options, &saved_checkpoints).await;
+    let saved_checkpoints = Checkpoints::read(&args.checkpoint, &args.verifier_keys)?;
+    if let Some(address) = &args.connect {
+        return check_via_service(address, &args, &saved_checkpoints).await;
     }
-    check_database(&options, &saved_checkpoints, saved, books).await
+    check_database(&args, &saved_checkpoints, saved, books).await
 }
 
 /// The open state file, its contents, and the options that apply only with `--state`.
@@ -229,15 +222,14 @@ struct StateContext {
 }
 
 async fn check_database(
-    options: &Options,
+    args: &ReconcileArgs,
     external: &Checkpoints,
     saved: Option<StateContext>,
     books_file: Option<BooksFile>,
 ) -> anyhow::Result<u8> {
-    let args = &options.args;
     let url = DatabaseUrl::parse(&args.database)?;
-    let keys = options.decks.load_keys(&url, &options.keys, options.typed.key_file)?;
-    let require_all_decks = keys.is_some() && options.decks.requires_all_decks();
+    let keys = args.decks.load_keys(&url, &args.keys, args.typed.key_file)?;
+    let require_all_decks = keys.is_some() && args.decks.requires_all_decks();
     let scope = Scope {
         only: args.table,
         checkpoints: external.heads(),

@@ -174,10 +174,11 @@ impl CheckOutcome {
     pub fn from_report(report: &Report) -> CheckOutcome {
         let findings = grpc::audit_findings(report);
         let summary = grpc::audit_summary(report);
+        let (warnings, warning_codes) = grpc::audit_warnings(&report.warnings);
         CheckOutcome {
             findings,
-            warnings: report.warnings.clone(),
-            warning_codes: grpc::audit_warning_codes(report),
+            warnings,
+            warning_codes,
             warning_counts: grpc::audit_warning_counts(report),
             summary,
             records: report.records.progress.records,

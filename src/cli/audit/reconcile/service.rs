@@ -2,7 +2,7 @@
 
 use anyhow::Context;
 
-use super::Options;
+use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
 use super::outcome::CheckOutcome;
 use super::serious_warnings::ReportedWarnings;
@@ -13,29 +13,29 @@ use crate::pb;
 
 pub(super) async fn check_via_service(
     address: &Address,
-    options: &Options,
+    args: &ReconcileArgs,
     checkpoints: &Checkpoints,
 ) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
-        table_id: options.args.table.map(|table| table.to_string()).unwrap_or_default(),
-        check_decks: options.decks.is_enabled(),
+        table_id: args.table.map(|table| table.to_string()).unwrap_or_default(),
+        check_decks: args.decks.is_enabled(),
         ..checkpoints.build_request()
     };
     let check_decks = request.check_decks;
-    let mut client = options.access.connect(address).await?;
+    let mut client = args.access.connect(address).await?;
 
     let progress_bar = ProgressMeter::new();
     let mut outcome = CheckOutcome::default();
     let read = read_until_summary(&mut client, address, request, &progress_bar, &mut outcome);
     let mut result = progress_bar.show_during(read).await;
-    if options.decks.requires_all_decks()
+    if args.decks.requires_all_decks()
         && let Ok(Some(summary)) = &mut result
     {
         outcome.report_unopened_decks(summary);
     }
 
     // Print the findings so far, even if the stream failed.
-    outcome.print_findings(options.args.json);
+    outcome.print_findings(args.json);
     let summary = match result {
         // Without its coverage, a summary does not say what was checked.
         Ok(summary) => summary.filter(|it| it.coverage.is_some()).context("the service sent no complete summary")?,
@@ -45,8 +45,8 @@ pub(super) async fn check_via_service(
     let chips = summary.total_chips.into();
     let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);
     let mut outcome = CheckOutcome { summary, has_opened_deck, chips, ..outcome };
-    outcome.select_serious_warnings(&options.args, &ReportedWarnings::new());
-    let code = outcome.print_summary(&options.args, checkpoints, check_decks);
+    outcome.select_serious_warnings(args, &ReportedWarnings::new());
+    let code = outcome.print_summary(args, checkpoints, check_decks);
     outcome.ensure_keys_fit(check_decks)?;
 
     if outcome.findings.is_empty() {

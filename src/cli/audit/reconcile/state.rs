@@ -44,7 +44,7 @@ pub(super) struct CompletedRun<'a> {
 
 impl HouseIdentity {
     pub async fn read(store: &dyn Store) -> Result<HouseIdentity, StoreError> {
-        let Some(log) = store.log() else { return Ok(HouseIdentity::default()) };
+        let log = store.parts().log;
         let note = match log.read_log_state().await {
             // Ignore the corruption here, because the audit reports it as a finding.
             Err(StoreError::Corrupt(_)) => None,

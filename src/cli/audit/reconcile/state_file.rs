@@ -22,10 +22,9 @@ use crate::audit::{
 };
 use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
-use crate::engine::PlayerId;
+use crate::encoding;
 use crate::evidence::{Frontier, TreeHash};
-use crate::input;
-use crate::ledger::TableId;
+use crate::ledger::{TableId, WalletKey};
 use crate::text::escape_for_terminal;
 
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
@@ -140,11 +139,10 @@ fn read_text(mut file: File) -> anyhow::Result<String> {
 
     let mut bytes = Vec::new();
     (&file).take(START_BYTES).read_to_end(&mut bytes)?;
-    let start = input::normalise_encoding(bytes.clone()).unwrap_or_default();
-    ensure!(start.trim_ascii_start().starts_with(br#"{"razz_audit_state""#), damaged_file_error());
+    ensure!(encoding::decode(&bytes).text.trim_start().starts_with(r#"{"razz_audit_state""#), damaged_file_error());
 
     file.read_to_end(&mut bytes)?;
-    input::decode_text(bytes).map_err(|_| damaged_file_error())
+    encoding::decode(&bytes).strict().map_err(|_| damaged_file_error())
 }
 
 fn encode(
@@ -214,7 +212,7 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
 
     let table = |id: &str| parse_table_id(id).ok_or_else(damaged_file_error);
-    let wallet = |key: &str| PlayerId::from_wallet_key(key).ok_or_else(damaged_file_error);
+    let wallet = |key: &str| WalletKey::parse(key).ok_or_else(damaged_file_error);
     let baselines = &mut state.baselines;
     for line in lines.map(parse_line) {
         match line {

@@ -89,7 +89,7 @@ impl<'a> Batch<'a> {
         // Verify proof files last, because they are compared with the evidence of their hand.
         let mut proofs = Vec::new();
         for path in paths {
-            match input::read_file_with_limit(path, MAX_FILE_KIB).map(AnyFile::read) {
+            match input::read_file_with_limit(path, MAX_FILE_KIB).map(|bytes| AnyFile::read(&bytes)) {
                 Ok(Ok(AnyFile::Evidence(file))) => self.verify_evidence(path, &file),
                 Ok(Ok(AnyFile::Proof(file))) => proofs.push((path, file)),
                 Ok(Err(error)) => self.report_unreadable(path, &error),

@@ -7,8 +7,9 @@ use anyhow::anyhow;
 
 use super::truncate_error;
 use crate::cli::output::warn;
+use crate::encoding;
+use crate::evidence::CheckedHand;
 use crate::evidence::receipts::{CutGrade, DowngradeReason, MAX_KIB, Receipts, TableHandNumber, UncutReason};
-use crate::evidence::{CheckedHand, decode_text};
 use crate::input;
 use crate::ledger::TableId;
 use crate::text::escape_for_terminal;
@@ -20,9 +21,9 @@ const MAX_LISTED_HANDS: usize = 20;
 pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipts> {
     let mut receipts = Receipts::default();
     for path in paths {
-        let not_text = "the file is neither UTF-8 text nor UTF-16 text with a byte order mark";
         let bytes = input::read_file_with_limit(path, MAX_KIB).map_err(|error| error.to_string());
-        let added = bytes.and_then(|bytes| receipts.add_file(&decode_text(bytes).ok_or(not_text)?));
+        let added = bytes
+            .and_then(|bytes| receipts.add_file(&encoding::decode(&bytes).strict().map_err(|why| why.to_string())?));
         added.map_err(|why| {
             anyhow!("{}", escape_for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
         })?;

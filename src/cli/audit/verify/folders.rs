@@ -5,6 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::hand_list;
+use crate::encoding;
 
 /// The start of the `._NAME` files in which macOS stores attributes, in zip files and on other systems' drives.
 const APPLE_DOUBLE_MAGIC: [u8; 4] = [0x00, 0x05, 0x16, 0x07];
@@ -86,8 +87,10 @@ fn may_be_json(path: &Path) -> bool {
         return false;
     }
 
-    // Skip whitespace, byte order marks and the zero bytes of UTF-16.
-    start.retain(|byte| !b" \t\r\n\xef\xbb\xbf\xfe\xff\0".contains(byte));
-    let is_object = start.starts_with(b"{") || start.starts_with(b"\"{");
+    // A file in UTF-16 without its mark counts too, so that its error is reported.
+    let text = encoding::decode(&start)
+        .text
+        .replace(|letter: char| letter.is_whitespace() || "\0\u{feff}".contains(letter), "");
+    let is_object = text.starts_with('{') || text.starts_with("\"{");
     is_unreadable || is_object || path.extension().is_some_and(|end| end.eq_ignore_ascii_case("json"))
 }

@@ -8,8 +8,9 @@ use anyhow::Context;
 use uuid::Uuid;
 
 use crate::cli::files;
+use crate::encoding;
+use crate::evidence::MAX_FILE_KIB;
 use crate::evidence::receipts::TableHandNumber;
-use crate::evidence::{MAX_FILE_KIB, decode_text};
 use crate::input;
 use crate::ledger::TableId;
 
@@ -28,8 +29,7 @@ pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<TableHandNumber>) ->
 }
 
 pub(super) fn read(path: &Path) -> anyhow::Result<Vec<TableHandNumber>> {
-    let text = decode_text(input::read_file_with_limit(path, MAX_FILE_KIB)?);
-    let text = text.context("the file is neither UTF-8 text nor UTF-16 text with a byte order mark")?;
+    let text = encoding::decode(&input::read_file_with_limit(path, MAX_FILE_KIB)?).strict()?;
     let lines = (1_u64..).zip(text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}'])));
     lines
         .filter(|(_, line)| !line.is_empty())

@@ -17,9 +17,10 @@ use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::decode_hex_or_base64;
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
+use crate::encoding;
 pub use crate::evidence::InvalidProofFile;
 pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
-use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs, decode_text};
+use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs};
 use crate::fairness::Root;
 use crate::{input, text};
 
@@ -50,7 +51,7 @@ Files are JSON in UTF-8, or in UTF-16 with a byte order mark. An evidence file i
 Exit codes: 0 all files are valid, 1 a file is false (the first word of its line is the reason), 2 wrong usage, a file
 cannot be read, or a file is UNCHECKED.
 docs/audit/check-a-deal.md explains what is proved. There is also an independent verifier in Python.")]
-pub(in crate::cli) struct Options {
+pub(in crate::cli) struct VerifyArgs {
     /// The evidence files and proof files to check, or folders that contain them.
     #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
@@ -95,8 +96,8 @@ fn run_on_proof(path: &Path, root: Option<Root>) -> anyhow::Result<u8> {
     };
 
     let bytes = input::read_file_with_limit(path, MAX_PROOF_KIB).map_err(|error| unusable(&error))?;
-    let not_text = "not a valid proof file: expected text in UTF-8, or in UTF-16 with a byte order mark";
-    let content = decode_text(bytes).ok_or_else(|| unusable(&not_text))?;
+    let content =
+        encoding::decode(&bytes).strict().map_err(|why| unusable(&format!("not a valid proof file: {why}")))?;
     let mut file = ProofFile::read(&content).map_err(|error| {
         let hint = "\nFor evidence, leave out --proof: razz-dealer verify FILE --verifier-key KEY";
         anyhow!("{}{}", unusable(&error), if content.contains(EVIDENCE_FORMAT) { hint } else { "" })
@@ -121,18 +122,14 @@ fn run_on_proof(path: &Path, root: Option<Root>) -> anyhow::Result<u8> {
 }
 
 /// Checks the files, prints the results, and returns the exit code.
-pub(in crate::cli) fn run_with(options: Options) -> anyhow::Result<u8> {
-    if let Some(proof) = options.proof {
-        return run_on_proof(&proof, options.root);
+pub(in crate::cli) fn run(args: VerifyArgs) -> anyhow::Result<u8> {
+    if let Some(proof) = args.proof {
+        return run_on_proof(&proof, args.root);
     }
-    let keys = options.keys.load()?;
-    let card_secret = options.card_key.as_deref().map(read_secret).transpose()?;
-    let receipts = if options.receipts.is_empty() { None } else { Some(read_receipts(&options.receipts)?) };
-    let trusted = TrustedInputs {
-        keys: &keys,
-        root: options.root,
-        card_secret: card_secret.as_ref(),
-        receipts: receipts.as_ref(),
-    };
-    Ok(batch::run(&options.files, &options.receipts, trusted, options.actions))
+    let keys = args.keys.load()?;
+    let card_secret = args.card_key.as_deref().map(read_secret).transpose()?;
+    let receipts = if args.receipts.is_empty() { None } else { Some(read_receipts(&args.receipts)?) };
+    let trusted =
+        TrustedInputs { keys: &keys, root: args.root, card_secret: card_secret.as_ref(), receipts: receipts.as_ref() };
+    Ok(batch::run(&args.files, &args.receipts, trusted, args.actions))
 }

@@ -30,7 +30,7 @@ With --json, the fields unfinished, rake and skipped appear where they apply. ok
 is null if it is unknown.
 
 Input:
-* A file can have any name, and is UTF-8 or UTF-16, with or without a byte order mark. It holds one hand, or a TOML
+* A file can have any name, and is in UTF-8, or in UTF-16 with a byte order mark. It holds one hand, or a TOML
   table such as [1] for each hand. Nested and inline tables are ignored, but one that contains variant or actions is an
   error unless its name begins with an underscore.
 * Amounts have up to 15 digits, including up to 9 decimal places. The smallest place that a hand uses counts as one
@@ -61,6 +61,9 @@ within the last 50,000 hands. If the duplicates are further apart, both hands ar
 Exit codes: 0 every hand ends as recorded, 1 there is a difference, 2 a file or hand cannot be read or played (the
 other hands are still played; this code is used even if there is a difference too), 3 the service cannot be started.")]
 pub struct ReplayArgs {
+    // This field must come first, because parsing `rules` removes its value from `ArgMatches`.
+    #[command(flatten)]
+    rules_source: RulesSource,
     /// The PHH files to replay.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
@@ -70,16 +73,6 @@ pub struct ReplayArgs {
     /// Print one line of JSON for each hand, with the fields file, hand, ok, difference, error and seats.
     #[arg(long)]
     pub json: bool,
-}
-
-/// All options of `replay`.
-#[derive(Clone, Debug, clap::Args)]
-pub(in crate::cli) struct Options {
-    // This field must come first, because parsing `args` removes its values from `ArgMatches`.
-    #[command(flatten)]
-    rules_source: RulesSource,
-    #[command(flatten)]
-    args: ReplayArgs,
     /// Also play each hand through the real service, with a socket and a temporary database. This is much slower.
     #[arg(long)]
     service: bool,
@@ -115,21 +108,12 @@ fn parse_preset(name: &str) -> Result<Preset, String> {
     Preset::named(name).ok_or_else(|| format!("expected one of {}", Preset::ALL.map(Preset::name).join(", ")))
 }
 
-/// Plays every hand of the files in the engine, prints the results, and returns the exit code. The showdown order is
-/// checked, as if `--rules` had been given.
-///
-/// # Errors
-/// Never fails. An unreadable file is reported in the output, like an invalid hand.
-pub async fn run(args: ReplayArgs) -> anyhow::Result<u8> {
-    run_with(Options { args, service: false, rules_source: RulesSource { is_default: false } }).await
-}
-
-/// Like [`run`], but with all command-line options. Returns an error if the service fails to start or fails later.
-pub(in crate::cli) async fn run_with(options: Options) -> anyhow::Result<u8> {
-    let ReplayArgs { files, rules, json } = options.args;
-    let fallback =
-        if options.rules_source.is_default { FallbackRules::Guessed(rules) } else { FallbackRules::Chosen(rules) };
-    let mut service = if options.service { Some(Service::start(rules).await?) } else { None };
+/// Plays every hand of the files, and prints the results. An unreadable file is reported like an invalid hand, so only
+/// the service can cause an error.
+pub(in crate::cli) async fn run(args: ReplayArgs) -> anyhow::Result<u8> {
+    let ReplayArgs { files, rules, json, rules_source, service } = args;
+    let fallback = if rules_source.is_default { FallbackRules::Guessed(rules) } else { FallbackRules::Chosen(rules) };
+    let mut service = if service { Some(Service::start(rules).await?) } else { None };
     let mut report = Report::new(json);
     for path in &files {
         replay_file(path, service.as_mut(), fallback, &mut report).await?;

@@ -4,11 +4,11 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 
 use crate::cli::files::sync_parent_folder;
 use crate::cutter::Cutter;
-use crate::evidence::decode_text;
+use crate::encoding;
 use crate::evidence::receipts::MAX_KIB;
 use crate::{input, os};
 
@@ -17,8 +17,7 @@ use crate::{input, os};
 pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "the path is not a regular file");
     OpenOptions::new().append(true).create(true).open(path)?;
-    let text = decode_text(input::read_file_with_limit(path, MAX_KIB)?);
-    let text = text.context("the file is neither UTF-8 text nor UTF-16 text with a byte order mark")?;
+    let text = encoding::decode(&input::read_file_with_limit(path, MAX_KIB)?).strict()?;
     cutter.load_receipts(&text).map_err(anyhow::Error::msg)?;
     if text.is_empty() {
         sync_parent_folder(&path.canonicalize()?)?;

@@ -84,7 +84,7 @@ impl<'a> Database<'a> {
             Err(error) => match error.downcast_ref() {
                 Some(StoreError::NotMigrated { found: 0, .. }) => return Ok(DatabaseState::NoSchema),
                 Some(StoreError::NotMigrated { .. }) => bail!("database {url}: {FROM_OLDER_RELEASE}"),
-                Some(StoreError::Corrupt(why)) if why == sqlite::FOREIGN_FILE => {
+                Some(StoreError::ForeignDatabase) => {
                     bail!("database {url}: this file belongs to another program: name a file that does not exist yet")
                 }
                 _ => return Err(error),

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use anyhow::{Context, ensure};
 use sha2::{Digest, Sha256};
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
@@ -15,6 +14,7 @@ use x509_cert::der::Decode;
 use zeroize::Zeroizing;
 
 use crate::input;
+use crate::trust::crypto_provider;
 
 /// The paths of the TLS files, all in PEM format.
 #[derive(Clone, Debug)]
@@ -75,7 +75,7 @@ impl TlsFiles {
         let validity = parse_validity(&certificates[0]).with_context(|| self.certificate.display().to_string())?;
         let key = parse_key(&contents.key).with_context(|| self.key.display().to_string())?;
 
-        let provider = Arc::new(ring::default_provider());
+        let provider = crypto_provider();
         let builder =
             ServerConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
         let builder = match (&self.client_ca, &contents.client_ca) {

@@ -149,7 +149,7 @@ pub(crate) const CATALOG_SETTINGS: &str = "SET LOCAL search_path = pg_catalog, p
 
 /// The mode in which a read runs.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ReadMode {
+pub(in crate::store) enum ReadMode {
     Normal,
     /// Disables sorting, so that rows are read in index order. Otherwise, a planner with stale statistics would read
     /// and sort all rows to return one page.

@@ -17,6 +17,7 @@ use super::servers::{Deadline, Servers};
 use super::session::Session;
 use crate::store::StoreError;
 use crate::store::postgres::error::Failure;
+use crate::store::postgres::error::Refusal;
 use crate::store::postgres::warnings::capture_warning;
 use crate::telemetry::{Wait, in_current_call};
 
@@ -145,6 +146,19 @@ impl Pool {
         query: impl Fn() -> TypedQuery<T> + Send + Sync,
     ) -> Result<Vec<T>, StoreError> {
         decode_rows(self.read_with_retry(&|| erase_row_type(query()), ReadMode::Catalog).await)
+    }
+
+    /// Reads in the given mode, and returns `None` if the server refuses the query for this reason.
+    pub async fn read_unless<T: DecodeRow>(
+        self: &Arc<Pool>,
+        refusal: Refusal,
+        mode: ReadMode,
+        query: impl Fn() -> TypedQuery<T> + Send + Sync,
+    ) -> Result<Option<Vec<T>>, StoreError> {
+        match self.read_with_retry(&|| erase_row_type(query()), mode).await {
+            Err(Failure::Refused(reason, _)) if reason == refusal => Ok(None),
+            rows => decode_rows(rows).map(Some),
+        }
     }
 
     async fn read_with_retry(

@@ -73,7 +73,7 @@ fn records_query(subjects: &[Subject]) -> TypedQuery<LinkedRow> {
     let rows = subjects.iter().map(|subject| match subject {
         Subject::Hand { .. } => (None, None, 0),
         Subject::Table { table, seq } => (Some(uuid(table.0)), None, to_bigint(seq.0)),
-        Subject::Wallet { player, seq } => (None, Some(player.as_str().to_owned()), to_bigint(seq.0)),
+        Subject::Wallet { key, seq } => (None, Some(key.as_str().to_owned()), to_bigint(seq.0)),
     });
     let (tables, players, seqs): (Vec<_>, Vec<_>, Vec<_>) = rows.collect();
     query_as(include_str!("records.sql")).bind(tables).bind(players).bind(seqs)

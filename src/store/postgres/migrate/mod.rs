@@ -11,8 +11,9 @@ use std::time::Duration;
 use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
-use super::error::{Failure, is_missing_privilege};
+use super::error::{Failure, Refusal};
 use super::link::heartbeat::connect_to_primary;
+use super::link::options::ReadMode;
 use super::link::options::with_result_settings;
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
@@ -216,7 +217,7 @@ async fn apply_migrations_up_to(
     let skips_execution = false;
     migrator.run_direct(Some(version), conn, skips_execution).await.map_err(|error| match error {
         MigrateError::Execute(error) | MigrateError::ExecuteMigration(error, _) => migration_error(error),
-        error => StoreError::Corrupt(error.to_string()),
+        error => StoreError::Unrecognised(error.to_string()),
     })
 }
 
@@ -346,14 +347,12 @@ async fn warn_of_unfinished_migration(pool: &Arc<Pool>) -> Result<(), StoreError
     }
 
     if pool.read(self::version_query).await? == [(migrations::newest_version(&MIGRATIONS),)] {
-        let triggers = match pool.read(repair::missing_guards_query).await {
-            Err(error) if is_missing_privilege(&error) => {
-                tracing::warn!("this dealer's database role may not read pg_trigger, so the triggers are not checked");
-                Vec::new()
-            }
-            triggers => triggers?,
-        };
-        if let Err(StoreError::Unusable(why)) = require_complete_schema(&triggers, &[]) {
+        let triggers =
+            pool.read_unless(Refusal::MissingPrivilege, ReadMode::Normal, repair::missing_guards_query).await?;
+        if triggers.is_none() {
+            tracing::warn!("this dealer's database role may not read pg_trigger, so the triggers are not checked");
+        }
+        if let Err(StoreError::Unusable(why)) = require_complete_schema(&triggers.unwrap_or_default(), &[]) {
             tracing::error!("{why}");
         } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {
             tracing::warn!(needed, "database privileges are missing: run `razz-dealer migrate` as the schema's owner");

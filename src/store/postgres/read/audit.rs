@@ -132,8 +132,7 @@ pub(crate) fn wallets_query(after: Option<&str>, limit: u32) -> TypedQuery<(Stri
 }
 
 pub(crate) fn decode_wallet_row((name, seq, hash, balance): (String, i32, Vec<u8>, i64)) -> Row<String, StoredWallet> {
-    let row =
-        decode_tip(seq, hash).and_then(|tip| Ok(StoredWallet { player: decode_wallet_key(&name)?, tip, balance }));
+    let row = decode_tip(seq, hash).and_then(|tip| Ok(StoredWallet { key: decode_wallet_key(&name)?, tip, balance }));
     Row { key: name, row }
 }
 
@@ -197,11 +196,6 @@ pub(crate) type TotalRow = (String, String, String, String);
 
 pub(crate) fn totals_query() -> TypedQuery<TotalRow> {
     sqlx::query_as(include_str!("sql/totals.sql"))
-}
-
-/// Builds a query for the totals of the default currency, which may return no row.
-pub(crate) fn default_currency_total_query() -> TypedQuery<TotalRow> {
-    sqlx::query_as(concat!(include_str!("sql/totals.sql"), "HAVING currency = ''"))
 }
 
 pub(crate) fn decode_total((_, deposited, in_wallets, at_tables): TotalRow) -> Result<Total, StoreError> {

@@ -16,7 +16,7 @@ use sqlx::types::Uuid;
 
 use super::lists::clamp_time;
 use crate::engine::{Currency, PlayerId};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::Micros;
 use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
 use crate::store::log::to_bigint;
@@ -70,7 +70,7 @@ pub(crate) async fn check_partitions_exist(pool: &Arc<Pool>, (first, end): (Hand
         missing = pool.read(|| query_as(include_str!("sql/dropped_month.sql")).bind(months.clone())).await?.pop();
     }
     let Some((month,)) = missing else { return Ok(()) };
-    Err(StoreError::missing_month(&month))
+    Err(StoreError::MissingMonth(month))
 }
 
 /// Returns the highest end number of any hand. The number is read from the rows and not from the sequence, because
@@ -189,7 +189,7 @@ impl HandIndexes for Arc<Pool> {
         Ok(self.read_in_index_order(query).await?.into_iter().map(|(at, id)| (Micros(at), to_table_id(id))).collect())
     }
 
-    async fn tables_of_wallet(&self, wallet: &PlayerId, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
+    async fn tables_of_wallet(&self, wallet: &WalletKey, before: Option<TableId>, limit: u32) -> ScanResult<TableId> {
         let sql = "SELECT table_id FROM wallet_records \
                    WHERE player = ANY (ARRAY[$1]) AND table_id IS NOT NULL AND ($2 IS NULL OR table_id < $2) \
                    ORDER BY player DESC, table_id DESC LIMIT $3";

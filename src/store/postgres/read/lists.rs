@@ -83,7 +83,7 @@ row! {
 /// direction.
 pub(crate) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: u32) -> TypedQuery<TransferRow> {
     let (player, table, position) = match &query.of {
-        TransferScope::Wallet { player, table } => (Some(player.as_str().to_owned()), *table, "seq"),
+        TransferScope::Wallet { key, table } => (Some(key.as_str().to_owned()), *table, "seq"),
         TransferScope::Table(table) => (None, Some(*table), "table_seq"),
     };
     let (follows, order, start) = if query.oldest_first { (">", "ASC", 0) } else { ("<", "DESC", i32::MAX) };

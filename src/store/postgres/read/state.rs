@@ -5,8 +5,8 @@ use std::time::Duration;
 use sqlx::types::Uuid;
 
 use super::row;
-use crate::engine::{PerSeat, PlayerId, TableChips};
-use crate::ledger::{HandId, Seq, TableId};
+use crate::engine::{PerSeat, TableChips};
+use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::record::{ChainedRecord, Hash, Tip};
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
@@ -130,10 +130,10 @@ pub(crate) fn deck_query(hand: HandId) -> TypedQuery<(Vec<u8>, Vec<u8>)> {
 /// The epoch, followed by the wallet's last sequence number, hash and balance if the wallet exists.
 pub(crate) type WalletRow = (i64, Option<i32>, Option<Vec<u8>>, Option<i64>);
 
-pub(crate) fn wallet_query(player: &PlayerId) -> TypedQuery<WalletRow> {
+pub(crate) fn wallet_query(wallet: &WalletKey) -> TypedQuery<WalletRow> {
     let sql = "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, seq, hash, balance \
-               FROM (SELECT) AS always LEFT JOIN wallets ON player = $1";
-    sqlx::query_as(sql).bind(player.as_str().to_owned())
+               FROM (SELECT) AS always LEFT JOIN wallets ON wallet = $1";
+    sqlx::query_as(sql).bind(wallet.as_str().to_owned())
 }
 
 pub(crate) fn table_request_query(table: TableId, actor: &str, id: &str) -> TypedQuery<RecordRow> {
@@ -141,10 +141,10 @@ pub(crate) fn table_request_query(table: TableId, actor: &str, id: &str) -> Type
     sqlx::query_as(sql).bind(uuid(table.0)).bind(actor.to_owned()).bind(id.to_owned())
 }
 
-pub(crate) fn wallet_request_query(player: &PlayerId, actor: &str, id: &str) -> TypedQuery<RecordRow> {
+pub(crate) fn wallet_request_query(wallet: &WalletKey, actor: &str, id: &str) -> TypedQuery<RecordRow> {
     let sql = "SELECT seq, hash, bytes FROM wallet_records \
-               WHERE player = $1 AND actor = $2 AND request_id = $3 AND table_id IS NULL";
-    sqlx::query_as(sql).bind(player.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
+               WHERE wallet = $1 AND actor = $2 AND request_id = $3 AND table_id IS NULL";
+    sqlx::query_as(sql).bind(wallet.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
 }
 
 /// An open hand's table, ID and number, followed by its last record's sequence number and age in microseconds.

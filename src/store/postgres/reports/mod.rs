@@ -10,7 +10,8 @@ use sqlx::types::Uuid;
 use sqlx::{AssertSqlSafe, query_as};
 
 use super::PostgresStore;
-use super::error::is_unsupported;
+use super::error::Refusal;
+use super::link::options::ReadMode;
 use super::link::pool::TypedQuery;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
@@ -178,12 +179,9 @@ impl ReportStore for PostgresStore {
     async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
         let sql = "SELECT coalesce(extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000000, 0)::bigint \
                    WHERE pg_is_in_recovery()";
-        let times: Vec<(i64,)> = match self.shares.reports.read(|| query_as(sql)).await {
-            // An Aurora reader refuses the function. A primary never calls it, so this server is a standby.
-            Err(error) if is_unsupported(&error) => return Ok(Some(Micros(0))),
-            times => times?,
-        };
-        Ok(times.first().map(|&(time,)| Micros(time)))
+        let times = self.shares.reports.read_unless(Refusal::Unsupported, ReadMode::Normal, || query_as(sql)).await?;
+        // An Aurora reader refuses the function. A primary never calls it, so this server is a standby.
+        Ok(times.unwrap_or_else(|| vec![(0,)]).pop().map(|(time,)| Micros(time)))
     }
 
     async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {

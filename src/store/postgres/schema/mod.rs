@@ -15,14 +15,21 @@ use std::sync::Arc;
 
 use sqlx::query_as;
 
+use super::error::Refusal;
+use super::link::options::ReadMode;
 use super::link::pool::{DecodeRow, Pool};
 use crate::store::schema::{MissingKey, SchemaComparison, describe_unknown_trigger, hash_definition};
 use crate::store::{StoreError, migrations};
 pub(super) use expected::table_names;
 use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns};
 
-pub(super) async fn read_missing_keys(pool: &Arc<Pool>) -> Result<Vec<MissingKey>, StoreError> {
-    Ok(keys::find_missing_keys(&pool.read_catalog(keys::indexes_query).await?))
+pub(super) async fn read_missing_keys_if_allowed(pool: &Arc<Pool>) -> Result<Vec<MissingKey>, StoreError> {
+    let Some(indexes) = pool.read_unless(Refusal::MissingPrivilege, ReadMode::Catalog, keys::indexes_query).await?
+    else {
+        tracing::warn!("the unique keys were not checked: this role may not read the catalogue");
+        return Ok(Vec::new());
+    };
+    Ok(keys::find_missing_keys(&indexes))
 }
 
 pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison, StoreError> {
@@ -30,7 +37,7 @@ pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison,
     let tables = compare_tables(pool, &mut comparison.differences).await?;
     compare_children(pool, &tables, &mut comparison.differences).await?;
     compare_columns(pool, &tables, &mut comparison).await?;
-    comparison.add_missing_keys(read_missing_keys(pool).await?);
+    comparison.add_missing_keys(keys::find_missing_keys(&pool.read_catalog(keys::indexes_query).await?));
     compare_functions(pool, &mut comparison.differences).await?;
     find_trusted_functions(pool, &tables, &mut comparison.differences).await?;
     find_unknown_triggers(pool, &tables, &mut comparison).await?;

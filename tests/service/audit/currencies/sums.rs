@@ -79,7 +79,10 @@ async fn reconcile_totals_each_currency_separately(db: &TestDb) {
     check_summaries(["--database", &url]);
 
     let store = db.store().await;
-    assert_eq!(store.total().await, Ok(Total { deposited: 1000, in_wallets: 600, at_tables: 400 }));
+    assert_eq!(
+        store.parts().log_audit.chip_totals_by_currency().await.expect("totals").remove("").unwrap_or_default(),
+        Total { deposited: 1000, in_wallets: 600, at_tables: 400 }
+    );
     store.close().await;
 
     for (damage, repair, expected) in DAMAGE {

@@ -8,6 +8,7 @@ use support::command::run;
 use support::forged_db::{Operation, Step};
 use support::model::player;
 use support::test_dealer::{TestDb, chips, context, sealing_key};
+use support::wallet_of;
 
 use super::command_and_rpc::assert_exit;
 use super::owner::{DbOwner, add_chips, history};
@@ -34,7 +35,7 @@ async fn assert_finding_count(case: &str, wallets: &[Times], expected: usize) {
                 [signed_at, stored_at].map(|at| start + at * SECOND + (number * 10 + seq) * 1_000);
             let dealer =
                 Dealer::new(Arc::clone(&store), World::scripted(signed_at, 1, 1), sealing_key(1), Decks::OsEntropy);
-            dealer.deposit(player(&format!("p{number}")), chips(1), &context()).await.expect("a deposit");
+            dealer.deposit(wallet_of(&player(&format!("p{number}"))), chips(1), &context()).await.expect("a deposit");
             updates.push(format!(
                 "UPDATE wallet_records SET stored_at = {stored_at} WHERE player = 'p{number}' AND seq = {seq}"
             ));

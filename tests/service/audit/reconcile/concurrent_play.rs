@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::internal::audit::{Baselines, Extent, reconcile};
+use razz_dealer::internal::audit::{Baselines, Extent};
 use razz_dealer::internal::engine::TableCommand;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::tlog::Log;
@@ -59,7 +59,7 @@ async fn audit_during_play_has_no_findings(db: &TestDb) {
     let mut audits_with_new_hands = 0;
     let mut baselines = Baselines::default();
     while !tables.iter().all(JoinHandle::is_finished) {
-        let reconciled = reconcile(&*store, None, &mut |_| {}).await.expect("reconciled");
+        let reconciled = support::audits::reconcile(&*store, None).await;
         assert_eq!(reconciled.findings, [], "after {hands} hands");
         audits_with_new_hands += u32::from(reconciled.progress.hands > hands);
         hands = reconciled.progress.hands;

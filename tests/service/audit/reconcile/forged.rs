@@ -14,6 +14,7 @@ use razz_dealer::internal::store::{AuditReads, Store, TransferQuery, TransferSco
 use support::command::run;
 use support::database::tamper;
 use support::model::{chips, player, seat};
+use support::wallet_of;
 
 use super::command_and_rpc::assert_exit;
 use super::played_db::{PlayedDb, TABLE, audit_file, findings_match};
@@ -38,8 +39,10 @@ async fn forge(path: &Path, forgery: Forgery) {
     let wallet = player("p1-of-1");
     let records = store.table_records(TABLE, Seq(0), 1_000).await.expect("read");
     let hands = store.hands_of(TABLE, 0, 1_000).await.expect("read");
-    let transfers =
-        store.transfers(&TransferQuery::all(TransferScope::wallet(wallet.clone())), None, 1_000).await.expect("read");
+    let transfers = store
+        .transfers(&TransferQuery::all(TransferScope::wallet(wallet_of(&wallet))), None, 1_000)
+        .await
+        .expect("read");
     store.close().await;
 
     let mut sql = Vec::new();
@@ -87,7 +90,7 @@ async fn forge(path: &Path, forgery: Forgery) {
     for transfer in transfers {
         let mut record = WalletRecord::decode(&transfer.stored.record.bytes).expect("a record");
         forgery(Record::Wallet(&mut record));
-        write(&Stream::Wallet(wallet.clone()), &mut wallet_tip, record.encode());
+        write(&Stream::Wallet(wallet_of(&wallet)), &mut wallet_tip, record.encode());
     }
 
     let hash = blob_literal(&tip.hash.0);

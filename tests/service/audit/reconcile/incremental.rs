@@ -12,6 +12,7 @@ use support::forged_db::{Operation, Step, table_id};
 use support::model::{BuildCommit, Model, chips, player, seat};
 use support::on_both_stores;
 use support::test_dealer::TestDb;
+use support::wallet_of;
 
 use super::owner::{DbOwner, history, signer};
 
@@ -41,7 +42,7 @@ pub async fn hash_log(store: &Arc<dyn Store>) {
     let log = Log::new(Arc::clone(store), vec![signer(1)]);
     log.sign_first_checkpoint().await.expect("started");
     log.run_once().await.expect("a turn");
-    let state = store.log().expect("a log").read_log_state().await.expect("its state");
+    let state = store.parts().log.read_log_state().await.expect("its state");
     assert_eq!((state.head.size, state.has_queued), (state.leaves, false));
 }
 
@@ -146,7 +147,7 @@ async fn transfers_without_matching_table_record_are_detected() {
             ] {
                 steps.push(Step {
                     id,
-                    operation: Operation::Transfer(Transfer::for_wallet(&player(name), chips(50), kind)),
+                    operation: Operation::Transfer(Transfer::for_wallet(&wallet_of(&player(name)), chips(50), kind)),
                 });
             }
             let forged = owner.books(&steps);

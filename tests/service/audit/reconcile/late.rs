@@ -9,6 +9,7 @@ use support::command::{ServeProcess, run};
 use support::forged_db::{Operation, Step};
 use support::model::player;
 use support::test_dealer::{TestDb, chips, context, sealing_key};
+use support::wallet_of;
 
 use super::command_and_rpc::assert_exit;
 use super::owner::{DbOwner, FIXED_START, history};
@@ -88,7 +89,7 @@ async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step
             let store = db.store().await;
             let world = World::scripted(start + signed_at, 1, 1);
             let dealer = Dealer::new(Arc::clone(&store), world, sealing_key(1), Decks::OsEntropy);
-            dealer.deposit(player(name), chips(1), &context()).await.expect("a deposit");
+            dealer.deposit(wallet_of(&player(name)), chips(1), &context()).await.expect("a deposit");
             store.close().await;
             let newest = format!("stored_at > {}", start + 2 * HOUR);
             db.tamper(&format!("UPDATE wallet_records SET stored_at = {} WHERE {newest}", start + stored_at)).await;

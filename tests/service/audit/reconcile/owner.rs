@@ -67,7 +67,7 @@ pub fn add_chips(name: &str, amount: i64) -> TableCommand {
 }
 
 pub fn open_deck(auditor: &str) -> TableCommand {
-    TableCommand::OpenDeck { hand: 1, auditor: auditor.into(), reason: "a complaint".into() }
+    TableCommand::OpenDeck { hand: 1, auditor: auditor.into(), reason: "a complaint".into(), quiet: false }
 }
 
 pub struct DbOwner {

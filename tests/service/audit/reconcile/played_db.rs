@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use razz_dealer::internal::audit::{AuditResult, Finding, reconcile};
+use razz_dealer::internal::audit::{AuditResult, Finding};
 use razz_dealer::internal::engine::TableCommand;
 use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::Store;
@@ -132,7 +132,7 @@ fn matches_prefix(text: &str, expected: &str) -> bool {
 /// Audits the SQLite file at `path`.
 pub async fn audit_file(path: &Path, only: Option<TableId>) -> AuditResult {
     let store = SqliteStore::open(path).await.expect("a store");
-    let reconciled = reconcile(&store, only, &mut |_| {}).await.expect("reconciled");
+    let reconciled = support::audits::reconcile(&store, only).await;
     store.close().await;
     reconciled
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use razz_dealer::internal::audit::{AuditResult, Baselines, Extent, reconcile};
+use razz_dealer::internal::audit::{AuditResult, Baselines, Extent};
 use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::sqlite::SqliteStore;
@@ -100,7 +100,7 @@ impl PopulatedDb {
     async fn audit_full_and_incremental(&self, table: &str, change: &str) -> Vec<String> {
         let found = async |baselines: &Baselines, extent| {
             let (report, _) = audit_from_baselines(&*self.store, baselines, extent).await;
-            let warnings = report.warnings.iter().map(|text| format!("warning: {text}")).collect();
+            let warnings = report.warnings.iter().map(|warning| format!("warning: {}", warning.text)).collect();
             [self.names.describe(&AuditResult::from(report).findings), warnings].concat()
         };
         let full = found(&self.baselines, Extent::Full).await;
@@ -119,7 +119,7 @@ impl PopulatedDb {
     }
 
     pub async fn findings(&self, only: Option<TableId>) -> Vec<String> {
-        let AuditResult { findings, .. } = reconcile(&*self.store, only, &mut |_| {}).await.expect("a whole audit");
+        let AuditResult { findings, .. } = support::audits::reconcile(&*self.store, only).await;
         self.names.describe(&findings)
     }
 

@@ -1,7 +1,7 @@
 //! Damages a Postgres database as its superuser, with triggers disabled. The audit logic is the same as for SQLite, but
 //! it reads through different queries.
 
-use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since, reconcile};
+use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since};
 use razz_dealer::internal::store::{Store, StoreError};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::{Database, run, url};
@@ -71,7 +71,7 @@ async fn damaged_rows_are_reported_on_postgres() {
         connection.close().await.expect("closed");
 
         let store = copy.store().await;
-        let findings = names.describe(&reconcile(&*store, None, &mut |_| {}).await.expect("reconciled").findings);
+        let findings = names.describe(&support::audits::reconcile(&*store, None).await.findings);
 
         assert!(findings_match(&findings, expected), "{change}\nleads to {findings:#?}\nand not to {expected:#?}");
         store.close().await;

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use razz_dealer::internal::audit::reconcile;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use support::database::Database;
 use support::relay::{Relay, host_and_port};
@@ -20,8 +19,8 @@ async fn late_packet_does_not_end_an_audit() {
 
     // This statement is in the transaction of a slow read.
     relay.delay_once(b"FROM wallet_records WHERE seq < 1", Duration::from_millis(1_500));
-    let result = reconcile(&store, None, &mut |_| {}).await;
+    let result = razz_dealer::audit::reconcile_with_warnings(&store, None, &mut |_| {}).await;
 
     assert!(relay.has_delayed());
-    assert_eq!(result.expect("a whole audit").findings, []);
+    assert_eq!(result.expect("a whole audit").result.findings, []);
 }

@@ -37,7 +37,8 @@ async fn hands_well_inside_a_stop_give_a_warning() {
         replace_staff_records(&mut owner, records).await;
         let report = owner.audit(&Scope::default()).await;
 
-        let warnings: Vec<_> = report.warnings.iter().filter(|text| text.contains("stop of play")).collect();
+        let warnings: Vec<_> =
+            report.warnings.iter().map(|warning| &warning.text).filter(|text| text.contains("stop of play")).collect();
         assert_eq!(report.records.findings, [], "{records:?}");
         assert_eq!(warnings.len(), expected.len(), "{records:?}: {warnings:?}");
         assert!(warnings.iter().zip(expected).all(|(text, part)| text.contains(part)), "{records:?}: {warnings:?}");

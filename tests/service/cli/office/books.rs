@@ -1,7 +1,7 @@
 //! Tests of `report books`, `statement` and `balances`, and of `payments`. The simulation checks real play.
 
 use razz_dealer::internal::dealer::RequestContext;
-use razz_dealer::internal::engine::PlayerId;
+use razz_dealer::internal::ledger::WalletKey;
 use razz_dealer::pb;
 use support::command::run;
 use support::test_dealer::{TestDb, chips, context};
@@ -43,7 +43,7 @@ pub(super) async fn serve_payments(db: &TestDb, sql: &str) -> TestServer {
     let server = TestServer::with_system_clock(db.store().await).await;
     let mut changes = Vec::new();
     for (wallet, amount, caller, time) in PAYMENTS {
-        let wallet = PlayerId::from_wallet_key(wallet).expect("a wallet");
+        let wallet = WalletKey::parse(wallet).expect("a wallet");
         let request = RequestContext { caller: caller.to_owned(), ..context() };
         if amount > 0 {
             server.dealer.deposit(wallet, chips(amount), &request).await.expect("a deposit");
@@ -130,7 +130,7 @@ async fn csv_warns_if_it_covers_only_the_default_currency() {
 /// Starts a server whose only wallet is the one with this key.
 async fn serve_one_wallet(db: &TestDb, key: &str) -> TestServer {
     let mut server = TestServer::with_system_clock(db.store().await).await;
-    let wallet = PlayerId::from_wallet_key(key).expect("a wallet");
+    let wallet = WalletKey::parse(key).expect("a wallet");
     server.dealer.deposit(wallet, chips(7), &context()).await.expect("a deposit");
     wait_for_reports(&mut server.client).await;
     server

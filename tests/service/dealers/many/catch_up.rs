@@ -11,6 +11,7 @@ use razz_dealer::internal::engine::{Action, TableCommand, Viewer};
 use razz_dealer::internal::ledger::{Seq, TableId};
 use support::faults::{Fault, FaultyStore};
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
+use support::wallet_of;
 
 /// Plays the cheapest bet, call or check, so that the hand continues.
 async fn stay_in(dealer: &TestDealer, hand: &HandResponse) -> HandResponse {
@@ -59,7 +60,7 @@ async fn table_command_returns_the_hand_as_another_dealer_left_it() {
     let db = TestDb::postgres().await;
     let first = TestDealer::with_table(&db, settings(), 3).await;
     let second = TestDealer::open(&db, sealing_key(1)).await;
-    second.dealer.deposit(player(4), chips(600), &context()).await.expect("a deposit");
+    second.dealer.deposit(wallet_of(&player(4)), chips(600), &context()).await.expect("a deposit");
     let mut hand = second.deal().await;
 
     for command in [

@@ -14,6 +14,7 @@ use razz_dealer::internal::world::World;
 use support::database::Database;
 use support::test_dealer::act;
 use support::wait::eventually_within;
+use support::wallet_of;
 
 const TABLE: TableId = TableId([7; 16]);
 const ACTS: u32 = 250;
@@ -65,7 +66,7 @@ async fn play_with_disconnecting_callers(store: Arc<dyn Store>) {
     dealer.create_table(TABLE, settings.into(), &context(0)).await.expect("a table");
     for number in 1..=4_u8 {
         let player = PlayerId::new(&format!("p{number}")).expect("a player id");
-        dealer.deposit(player.clone(), chips(100_000), &context(1)).await.expect("a deposit");
+        dealer.deposit(wallet_of(&player), chips(100_000), &context(1)).await.expect("a deposit");
         let seat = Seat::new(number).expect("a seat");
         let sit = TableCommand::TakeSeat { seat: Some(seat), player, chips: chips(100_000) };
         dealer.change_table(TABLE, sit, &context(u32::from(number))).await.expect("a seat");

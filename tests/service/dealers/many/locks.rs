@@ -19,6 +19,7 @@ use support::fleet::{Fleet, clients, count_deadlocks, shut_down};
 use support::six_max::{Request, SixMaxTable, decode_view, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::{HOUR_MS, act};
 use support::wait::{TIMEOUT, WithTimeout};
+use support::wallet_of;
 use tokio::task::JoinSet;
 
 const DEALERS: usize = 4;
@@ -84,8 +85,8 @@ impl Worker {
         let dealer = Arc::clone(&self.dealer);
 
         let command = match self.dice.below(20) {
-            0 => return dealer.deposit(player, amount, &context).await.map(drop),
-            1 => return dealer.withdraw(player, amount, &context).await.map(drop),
+            0 => return dealer.deposit(wallet_of(&player), amount, &context).await.map(drop),
+            1 => return dealer.withdraw(wallet_of(&player), amount, &context).await.map(drop),
             2..5 => {
                 let seat = Seat::new(u8::try_from(1 + self.dice.below(8)).expect("small")).expect("a seat");
                 TableCommand::TakeSeat { seat: Some(seat), player, chips: amount }
@@ -96,7 +97,7 @@ impl Worker {
                 // Create a new wallet and a new table. Two workers may try to create the same ones concurrently.
                 let fresh = self.request_count / 8;
                 let player = PlayerId::new(&format!("new-{fresh}")).expect("a player id");
-                dealer.deposit(player, amount, &context).await?;
+                dealer.deposit(wallet_of(&player), amount, &context).await?;
                 let id = TableId([&[9; 8][..], &fresh.to_be_bytes()].concat().try_into().expect("16 bytes"));
                 let context = self.context();
                 return dealer.create_table(id, settings().into(), &context).await.map(drop);
@@ -135,7 +136,7 @@ async fn overlapping_tables_and_wallets_never_deadlock() {
     for number in 0..PLAYERS {
         let context = first.context();
         let player = PlayerId::new(&format!("p{number}")).expect("a player id");
-        first.dealer.deposit(player, chips(5_000), &context).await.expect("a deposit");
+        first.dealer.deposit(wallet_of(&player), chips(5_000), &context).await.expect("a deposit");
     }
     for number in 0..u64::from(TABLES) {
         let context = first.context();

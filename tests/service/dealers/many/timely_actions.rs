@@ -14,6 +14,7 @@ use support::test_dealer::{
     HOUR_MS, TABLE, TestDb, TestDealer, act, chips, context, context_with_id, player, sealing_key, seat, settings,
 };
 use support::wait::eventually;
+use support::wallet_of;
 use tokio::time::sleep;
 
 /// A turn that is shorter than the time for which a commit waits for a locked row.
@@ -40,7 +41,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
     let other = TestDealer::open(&db, sealing_key(1)).await;
     test_dealer.set_up_table(with_clock(time_to_act_ms, 0), 0).await;
     for number in 1..=2 {
-        test_dealer.dealer.deposit(player(number), chips(11), &context()).await.expect("a deposit");
+        test_dealer.dealer.deposit(wallet_of(&player(number)), chips(11), &context()).await.expect("a deposit");
         let take = TableCommand::TakeSeat { seat: Some(seat(number)), player: player(number), chips: chips(11) };
         test_dealer.change(take).await.expect("a seat");
     }
@@ -191,7 +192,7 @@ async fn r40_action_rejected_for_overload_restarts_the_clock() {
         refused
     };
     let context = context();
-    let (_, refused) = tokio::join!(dealer.dealer.deposit(player(1), chips(1), &context), refused);
+    let (_, refused) = tokio::join!(dealer.dealer.deposit(wallet_of(&player(1)), chips(1), &context), refused);
 
     assert!(matches!(refused, Err(DealerError::Crowded { .. })), "{refused:?}");
     eventually("the end of the turn", async || dealer.hand_records(1).await.len() >= 2).await;

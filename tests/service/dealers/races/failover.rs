@@ -6,12 +6,12 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::internal::audit;
 use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, HandResponse, RequestContext, TableRequest};
 use razz_dealer::internal::engine::{Action, TableCommand, Viewer};
 use razz_dealer::internal::store::Store;
 use support::database::{Cluster, Database};
 use support::test_dealer::{self, TestDealer, chips, context, sealing_key, settings};
+use support::wallet_of;
 
 use super::{create_seated_table, deal, player, table_id};
 
@@ -143,10 +143,10 @@ async fn commits_never_build_on_records_lost_in_failover() {
     let result = ahead.dealer.play(table_id(LOST_HAND), &named, &to_lost, &Viewer::Public).await;
     assert!(matches!(result, Err(DealerError::HandUnknown(id)) if id == lost[2].id), "{result:?}");
 
-    let wallet = other.dealer.wallet(&player(CHANGE, 1)).await.expect("a wallet");
+    let wallet = other.dealer.wallet(&wallet_of(&player(CHANGE, 1))).await.expect("a wallet");
     assert_eq!(wallet.balance, 500 - replacing_rebuy - final_rebuy, "the lost rebuy is not charged");
     // Reconciling would detect any record that is chained to a lost one.
-    let reconciled = audit::reconcile(&*other.store, None, &mut |_| {}).await.expect("reconciled");
+    let reconciled = support::audits::reconcile(&*other.store, None).await;
     assert_eq!(reconciled.findings, []);
     ahead.close().await;
     other.close().await;

@@ -19,6 +19,7 @@ use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::Store;
 use support::records::{RecordEffect, read_table_and_hands};
 use support::test_dealer::{self, chips, context, seat, settings};
+use support::wallet_of;
 
 fn table_id(number: u8) -> TableId {
     TableId([number; 16])
@@ -34,7 +35,7 @@ async fn create_seated_table(dealer: &Dealer, number: u8, settings: Settings) {
     dealer.create_table(table_id(number), settings.into(), &context()).await.expect("a table");
     for place in 1..=3 {
         let player = player(number, place);
-        dealer.deposit(player.clone(), chips(1_000), &context()).await.expect("a deposit");
+        dealer.deposit(wallet_of(&player), chips(1_000), &context()).await.expect("a deposit");
         let sit = TableCommand::TakeSeat { seat: Some(seat(place)), player, chips: chips(500) };
         dealer.change_table(table_id(number), sit, &context()).await.expect("a seat");
     }

@@ -7,6 +7,7 @@ use sha2::{Digest, Sha256};
 use support::database::Database;
 use support::fleet::{Fleet, shut_down};
 use support::test_dealer::{TestDealer, chips, context, player, sealing_key, seat, settings};
+use support::wallet_of;
 
 use super::table_id;
 
@@ -24,7 +25,7 @@ async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
     let player = player(1);
     let chips = chips(WHOLE_BALANCE);
     match spending {
-        Spending::Withdrawal => dealer.withdraw(player, chips, &context()).await.map(drop),
+        Spending::Withdrawal => dealer.withdraw(wallet_of(&player), chips, &context()).await.map(drop),
         Spending::Seat(number) => {
             let sit = TableCommand::TakeSeat { seat: Some(seat(1)), player, chips };
             dealer.change_table(table_id(number), sit, &context()).await.map(drop)
@@ -36,7 +37,7 @@ async fn spend(dealer: &Dealer, spending: Spending) -> Result<(), DealerError> {
 async fn undo(dealer: &Dealer, spending: Spending) {
     match spending {
         Spending::Withdrawal => {
-            dealer.deposit(player(1), chips(WHOLE_BALANCE), &context()).await.expect("a deposit");
+            dealer.deposit(wallet_of(&player(1)), chips(WHOLE_BALANCE), &context()).await.expect("a deposit");
         }
         Spending::Seat(number) => {
             let leave = TableCommand::LeaveSeat { player: player(1), after_hand: false };
@@ -52,7 +53,7 @@ async fn second_of_two_racing_spends_fails_with_balance_too_low() {
     let fleet = Fleet::create().await;
     let members = fleet.start_members(2, 54).await;
     let (one, other) = (&members[0].dealer, &members[1].dealer);
-    one.deposit(player(1), chips(WHOLE_BALANCE), &context()).await.expect("a deposit");
+    one.deposit(wallet_of(&player(1)), chips(WHOLE_BALANCE), &context()).await.expect("a deposit");
     for number in 1..=2 {
         one.create_table(table_id(number), settings().into(), &context()).await.expect("a table");
     }
@@ -94,9 +95,9 @@ async fn table_id_cannot_collide_with_a_wallet() {
     let ann = PlayerId::new("ann").expect("an id");
 
     dealer.dealer.create_table(id, settings().into(), &context()).await.expect("a table");
-    let wallet = dealer.dealer.deposit(ann.clone(), chips(7), &context()).await.expect("a deposit");
+    let wallet = dealer.dealer.deposit(wallet_of(&ann), chips(7), &context()).await.expect("a deposit");
 
     assert_eq!(wallet.balance, 7);
-    assert_eq!(dealer.dealer.withdraw(ann, chips(7), &context()).await.expect("a withdrawal").balance, 0);
+    assert_eq!(dealer.dealer.withdraw(wallet_of(&ann), chips(7), &context()).await.expect("a withdrawal").balance, 0);
     dealer.close().await;
 }

@@ -18,6 +18,7 @@ use support::requests::deposit;
 use support::six_max::{SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::{HOUR_MS, player};
 use support::wait::{TIMEOUT, eventually};
+use support::wallet_of;
 
 use super::wait_until;
 
@@ -73,7 +74,7 @@ async fn open_store(settings: PostgresSettings) -> PostgresStore {
 }
 
 async fn read_wallet(store: &PostgresStore) -> Result<(), StoreError> {
-    store.wallet(&player(1)).await.map(drop)
+    store.wallet(&wallet_of(&player(1))).await.map(drop)
 }
 
 /// Runs a read of the share for lists.

@@ -7,7 +7,6 @@ use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use sqlx::{Connection as _, PgConnection};
 use support::command::run;
-use support::model::player;
 use support::requests::deposit;
 use support::six_max::{SixMaxTable, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::HOUR_MS;
@@ -143,7 +142,7 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     // A store that is opened on the standby cannot confirm commits.
     let settings = PostgresSettings { urls: vec![standby.clone()], ..pair.fleet.database.settings() };
     let store = PostgresStore::open(settings).await.expect("a store");
-    let (epoch, _) = store.wallet(&player("ann")).await.expect("a wallet");
+    let (epoch, _) = store.wallet(&support::wallet_key("ann")).await.expect("a wallet");
     let error = store.confirm(epoch).await;
     assert!(matches!(&error, Err(StoreError::Unusable(why)) if why.contains("standby")), "{error:?}");
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use razz_dealer::internal::client::Client;
-use razz_dealer::internal::engine::{Action, PlayerId};
+use razz_dealer::internal::engine::Action;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb;
@@ -313,7 +313,7 @@ async fn reads_never_mix_two_servers_after_the_address_has_moved() {
     let urls = vec![relay.proxied_url(&room.primary_url())];
     let store = PostgresStore::open(PostgresSettings { urls, ..room.pair.fleet.database.settings() }).await;
     let store = store.expect("a store");
-    let wallet = PlayerId::new(&player(1)).expect("an id");
+    let wallet = support::wallet_key(&player(1));
     let read_burst = async || -> Vec<i64> {
         let reads = join_all((0..BURST).map(|_| store.wallet(&wallet))).await;
         reads.into_iter().flatten().map(|(_, wallet)| wallet.balance).collect()

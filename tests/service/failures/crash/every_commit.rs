@@ -5,7 +5,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use razz_dealer::internal::audit;
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::Decks;
 use razz_dealer::internal::engine::{Action, Award, Chips, Seat, Status, TableChips, View};
@@ -17,6 +16,7 @@ use support::faults::Fault;
 use support::records::{RecordEffect, read_table_and_hands, read_wallet};
 use support::six_max::{Request, SixMaxTable, decode_view, player_id};
 use support::test_dealer::HOUR_MS;
+use support::wallet_of;
 use tokio::runtime::Runtime;
 
 use super::instance::{Instance, Storage};
@@ -136,7 +136,7 @@ async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMax
     let mut balances = Vec::new();
     for seat in seats() {
         let player = player_id(&table.player(seat.number()));
-        balances.push(store.wallet(&player).await.expect("a wallet").1.balance);
+        balances.push(store.wallet(&wallet_of(&player)).await.expect("a wallet").1.balance);
         records.extend(read_wallet(store, &player).await);
     }
 
@@ -169,8 +169,7 @@ fn crash_at_every_commit(storage: &Storage) {
     }
 
     let instance = Instance::start(storage, decks(), Fault::HangBefore, 0);
-    let reconciled =
-        instance.runtime.block_on(audit::reconcile(&*instance.store, None, &mut |_| {})).expect("reconciled");
+    let reconciled = instance.runtime.block_on(support::audits::reconcile(&*instance.store, None));
     assert_eq!(reconciled.findings, []);
     instance.crash();
 }

@@ -7,7 +7,6 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use razz_dealer::internal::audit;
 use razz_dealer::internal::client::{Client, reason};
 use razz_dealer::internal::lab::players::{Bots, Dice};
 use razz_dealer::internal::ledger::TableId;
@@ -117,7 +116,7 @@ async fn check_against_journal(database: &Path, journal: &Path) -> BTreeMap<Tabl
         }
     }
 
-    let reconciled = audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled");
+    let reconciled = support::audits::reconcile(&store, None).await;
     assert_eq!(reconciled.findings, []);
     store.close().await;
     positions

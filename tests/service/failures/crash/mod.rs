@@ -23,7 +23,7 @@ use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::internal::world::World;
-use razz_dealer::internal::{audit, keyfile, pb};
+use razz_dealer::internal::{keyfile, pb};
 use support::command::ServeProcess;
 use support::records::{ComparableRecord, comparable_hand, comparable_response, read_table_and_hands};
 use support::six_max::{
@@ -139,7 +139,7 @@ async fn hand_resumes_after_sigkill_with_same_result() {
 /// Returns the deck that was dealt, decrypted with the dealer's key, and the table's records.
 async fn read_deck_and_records(path: &Path, table: TableId) -> (Deck, Vec<ComparableRecord>) {
     let store = SqliteStore::open(path).await.expect("let go of");
-    assert_eq!(audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
+    assert_eq!(support::audits::reconcile(&store, None).await.findings, []);
 
     let mut key = path.to_owned().into_os_string();
     key.push(".key");

@@ -7,6 +7,7 @@ use support::command;
 use support::database::{Database, run, url};
 use support::pooler::Pooler;
 use support::test_dealer::player;
+use support::wallet_of;
 
 const EXIT_MISCONFIGURED: i32 = 2;
 const EXIT_UNREACHABLE: i32 = 3;
@@ -95,7 +96,7 @@ async fn store_error_includes_cause_from_postgres() {
     run(&admin, &limit).await;
     run(&admin, end).await;
 
-    let why = store.wallet(&player(1)).await.expect_err("no connection").to_string();
+    let why = store.wallet(&wallet_of(&player(1))).await.expect_err("no connection").to_string();
     assert!(why.contains("too many connections") && !why.contains("127.0.0.1"), "{why}");
     store.close().await;
 
@@ -106,7 +107,7 @@ async fn store_error_includes_cause_from_postgres() {
                   WHERE proname = 'pg_logical_emit_message'";
     run(&admin, &format!("DO $$ DECLARE one text; BEGIN FOR one IN {revoke} LOOP EXECUTE one; END LOOP; END $$")).await;
     let store = database.connect().await;
-    let (epoch, _) = store.wallet(&player(1)).await.expect("a wallet");
+    let (epoch, _) = store.wallet(&wallet_of(&player(1))).await.expect("a wallet");
 
     let why = store.confirm(epoch).await.expect_err("no empty commit").to_string();
     assert!(why.contains("permission denied"), "{why}");

@@ -30,6 +30,7 @@ use support::relay::{Relay, host_and_port};
 use support::six_max::{Reply, Request, SixMaxTable, next_request, player_id, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::HOUR_MS;
 use support::wait::{WithTimeout, eventually, eventually_within};
+use support::wallet_of;
 use tonic::Status;
 
 /// Long enough for an idle writer to notice that its connection is broken.
@@ -99,7 +100,7 @@ impl RelayedServer {
         let stored = store.table(self.table.table_id()).await.expect("read").expect("a table");
         let hand = store.hand(stored.latest.expect("a hand").id).await.expect("read").records;
         let hand = hand.last().expect("a record").seq;
-        let wallet = store.wallet(&player_id(&self.table.player(1))).await.expect("read").1.tip.seq;
+        let wallet = store.wallet(&wallet_of(&player_id(&self.table.player(1)))).await.expect("read").1.tip.seq;
         store.close().await;
         [hand, stored.record.seq, wallet].map(|seq| seq.0.try_into().expect("a small number"))
     }

@@ -75,7 +75,7 @@ async fn serve_works_with_database_pooler_option() {
 
     assert_eq!(serve.terminate(), Some(0));
     let store = PostgresStore::open(pooler.settings(&fleet.database)).await.expect("a store");
-    let reconciled = razz_dealer::internal::audit::reconcile(&store, None, &mut |_| {}).await.expect("reconciled");
+    let reconciled = support::audits::reconcile(&store, None).await;
     assert_eq!(reconciled.findings, []);
     razz_dealer::internal::store::Store::close(&store).await;
     fleet.reconcile().await;

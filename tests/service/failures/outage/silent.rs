@@ -9,6 +9,7 @@ use support::database::Database;
 use support::relay::{Relay, host_and_port};
 use support::test_dealer::{TABLE, player};
 use support::wait::eventually;
+use support::wallet_of;
 use tokio::time::timeout;
 
 /// Waits until a notification sent by `from` reaches `to`.
@@ -34,7 +35,7 @@ async fn unresponsive_database_connections_are_replaced() {
     let watching = PostgresStore::open(settings).await.expect("a store");
     let playing = database.connect().await;
     wait_for_notification(&playing, &watching).await;
-    let (epoch, _) = watching.wallet(&player(1)).await.expect("a wallet");
+    let (epoch, _) = watching.wallet(&wallet_of(&player(1))).await.expect("a wallet");
 
     // From now on, the existing connections get no response.
     relay.restore_for_new_connections();

@@ -10,6 +10,7 @@ use razz_dealer::internal::store::sqlite::SqliteStore;
 use support::command::run;
 use support::database::tamper;
 use support::test_dealer::{TestDealer, act, chips, context, player, sealing_key, seat, settings};
+use support::wallet_of;
 
 use super::table::position;
 
@@ -55,7 +56,7 @@ async fn damaged_tables_do_not_block_other_settlements() {
     let path = folder.path().join("x.db");
     let test_dealer = open_dealer(&path).await;
     for number in 1..=2 {
-        test_dealer.dealer.deposit(player(number), chips(10_000), &context()).await.expect("a deposit");
+        test_dealer.dealer.deposit(wallet_of(&player(number)), chips(10_000), &context()).await.expect("a deposit");
     }
 
     // Only the last table stays undamaged. It is due last, and has the highest ID.

@@ -3,6 +3,7 @@
 use razz_dealer::internal::engine::{PlayerId, TableCommand, TableSettings};
 use support::command::run;
 use support::test_dealer::{TestDb, TestDealer, chips, context, settings};
+use support::wallet_of;
 
 use super::{dealer_with_key_file, export_text};
 
@@ -22,7 +23,7 @@ async fn csv_export_escapes_formulas_in_player_ids() {
         ("'t\\Hart", "'t\\Hart"),
     ];
     for player in names.map(|(name, _)| PlayerId::new(name).expect("an id")) {
-        dealer.dealer.deposit(player.clone(), chips(10_000), &context()).await.expect("a deposit");
+        dealer.dealer.deposit(wallet_of(&player), chips(10_000), &context()).await.expect("a deposit");
         dealer.change(TableCommand::TakeSeat { seat: None, player, chips: chips(500) }).await.expect("a seat");
     }
     let pot = dealer.play_hand().await.view.total_pot;

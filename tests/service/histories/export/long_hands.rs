@@ -11,6 +11,7 @@ use support::database::tamper;
 use support::errors::assert_error;
 use support::test_dealer::{TestDb, act, chips, context, settings};
 use support::wait::WithTimeout;
+use support::wallet_of;
 
 use super::dealer_with_key_file;
 
@@ -27,7 +28,7 @@ pub async fn play_long_hand(db: &TestDb, raises: i64) -> String {
     for name in ["a", "b"] {
         let player = PlayerId::new(&name.repeat(64)).expect("an id");
         let chips = chips(1_000_000);
-        dealer.dealer.deposit(player.clone(), chips, &context()).await.expect("a deposit");
+        dealer.dealer.deposit(wallet_of(&player), chips, &context()).await.expect("a deposit");
         dealer.change(TableCommand::TakeSeat { seat: None, player, chips }).await.expect("a seat");
     }
 

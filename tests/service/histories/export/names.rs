@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use razz_dealer::internal::dealer::TableRequest;
 use razz_dealer::internal::engine::{Currency, Level, Micros, PlayerName, TableCommand, TableSettings, Tournament};
+use razz_dealer::internal::ledger::WalletKey;
 use serde_json::{Value, json};
 use support::command::run;
 use support::test_dealer::{HOUR_MS, TestDb, TestDealer, chips, context, player, settings};
@@ -18,7 +19,7 @@ async fn play_with_names(db: &TestDb, settings: TableSettings, names: &[&str]) -
         let seat = None;
         let player = player(number);
         let chips = chips(500);
-        dealer.dealer.deposit(player.wallet_key(&currency), chips, &context()).await.expect("a deposit");
+        dealer.dealer.deposit(WalletKey::new(&player, &currency), chips, &context()).await.expect("a deposit");
         let sit = match PlayerName::new(name) {
             Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
             None => TableCommand::TakeSeat { seat, player, chips },

@@ -8,6 +8,7 @@ use razz_dealer::internal::engine::{Action, PlayerId, PlayerName, Settings, Tabl
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 use support::wait::eventually;
+use support::wallet_of;
 
 use super::export_text;
 
@@ -149,7 +150,7 @@ async fn exported_player_names_stay_unique_when_truncated_to_32_characters() {
         let seat = None;
         let player = PlayerId::new(id).expect("an id");
         let chips = chips(500);
-        dealer.dealer.deposit(player.clone(), chips + chips + chips, &context()).await.expect("a deposit");
+        dealer.dealer.deposit(wallet_of(&player), chips + chips + chips, &context()).await.expect("a deposit");
         let sit = match PlayerName::new(name) {
             Some(name) => TableCommand::TakeSeatAs { seat, player, chips, name },
             None => TableCommand::TakeSeat { seat, player, chips },

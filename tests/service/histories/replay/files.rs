@@ -130,8 +130,9 @@ fn replay_accepts_common_encodings_and_any_extension() {
     for (number, text) in contents.iter().flat_map(|text| text_variants(text)).enumerate() {
         files.add(&format!("{number}.phh"), &text);
         files.add(&format!("{number}.phhs"), &text);
-        files.add_bytes(&format!("{number}.txt"), &utf16(&text, u16::to_le_bytes));
-        files.add_bytes(&format!("{number}"), &utf16(&text, u16::to_be_bytes));
+        let marked = format!("{BOM}{}", text.trim_start_matches(BOM));
+        files.add_bytes(&format!("{number}.txt"), &utf16(&marked, u16::to_le_bytes));
+        files.add_bytes(&format!("{number}"), &utf16(&marked, u16::to_be_bytes));
     }
     files.add_bytes("latin-1.phh", &[ANTE_STEAL.as_bytes(), b"players = ['Zo\xeb', 'Al']\n"].concat());
 
@@ -140,6 +141,22 @@ fn replay_accepts_common_encodings_and_any_extension() {
     // The contents have 1, 2 and 2 hands. Each has 4 variants in 4 files, and the Latin-1 file adds one hand.
     let hands = (1 + 2 + 2) * 4 * 4 + 1;
     assert_eq!(run.lines.last(), Some(&format!("{hands} hands: {hands} ok")), "{:#?}", run.lines);
+}
+
+#[test]
+fn utf_16_without_its_mark_is_refused_by_name() {
+    for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+        let mut files = Files::new();
+        files.add_bytes("wide.phh", &utf16(ANTE_STEAL, unit));
+
+        let run = replay(&files, &[]);
+
+        assert!(
+            run.code == 2 && run.lines[0].ends_with("like UTF-16 without that mark: save it as UTF-8"),
+            "{:?}",
+            run.lines
+        );
+    }
 }
 
 #[test]
@@ -169,7 +186,7 @@ fn poker_site_history_is_rejected_with_hint() {
     let mut files = Files::new();
     files.add("site.phhs", site);
     files.add("long.txt", &site.replace('[', "").repeat(20_000));
-    files.add_bytes("wide.txt", &utf16(site, u16::to_le_bytes));
+    files.add_bytes("wide.txt", &utf16(&format!("{BOM}{site}"), u16::to_le_bytes));
     files.add("broken.phh", &format!("# Game #1\n{ANTE_STEAL}_rake = \n"));
 
     let lines = replay(&files, &[]).lines;

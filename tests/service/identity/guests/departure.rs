@@ -10,6 +10,7 @@ use support::requests::{ONE_HOUR, STAKES, TABLE, act, add_chips, deposit, leave_
 use support::test_dealer::{self, TestDb, TestDealer};
 use support::test_server::{TestServer, view};
 use support::wait::WithTimeout;
+use support::wallet_of;
 use tonic::{Status, Streaming};
 
 use super::{error_reason, private_settings};
@@ -185,7 +186,7 @@ async fn forged_cursor_reveals_no_hands_outside_the_players_session() {
     club.play_hand().await;
     let player = test_dealer::player(3);
     let chips = test_dealer::chips(500);
-    club.dealer.deposit(player.clone(), chips, &test_dealer::context()).await.expect("chips");
+    club.dealer.deposit(wallet_of(&player), chips, &test_dealer::context()).await.expect("chips");
     club.change(TableCommand::TakeSeat { seat: None, player: player.clone(), chips }).await.expect("a seat");
     let table = cursor_now(&club).await.table;
     club.change(TableCommand::LeaveSeat { player, after_hand: false }).await.expect("leaves");

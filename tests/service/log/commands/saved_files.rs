@@ -18,24 +18,34 @@ const LOG_NAME: &str = "café.example/œil/1";
 
 type Reformatting = (&'static str, fn(&str) -> Vec<u8>);
 
-const EDITOR_FORMATS: [Reformatting; 11] = [
+const EDITOR_FORMATS: [Reformatting; 8] = [
     ("BOM and CRLF", |text| format!("\u{feff}{}", text.replace('\n', "\r\n")).into()),
     ("CR", |text| text.replace('\n', "\r").into()),
     ("UTF-16 LE", |text| encode_utf16(&format!("\u{feff}{}", text.replace('\n', "\r\n")), u16::to_le_bytes)),
     ("UTF-16 BE", |text| encode_utf16(&format!("\u{feff}{text}"), u16::to_be_bytes)),
-    ("UTF-16 LE without BOM", |text| encode_utf16(text, u16::to_le_bytes)),
-    ("UTF-16 BE without BOM", |text| encode_utf16(text, u16::to_be_bytes)),
-    ("Windows-1252", |text| {
-        let latin = text.replace('—', "\u{97}").replace('œ', "\u{9c}");
-        latin.chars().map(|letter| u8::try_from(letter).expect("one byte")).collect()
-    }),
     ("indented", |text| wrap_lines(text, " \t", " \n")),
     ("no-break spaces", |text| wrap_lines(&text.replace(' ', "\u{a0}"), "\u{a0}", "\u{a0}\n")),
     ("more blank lines", |text| wrap_lines(text, "\n", "\n")),
     ("no blank line", |text| text.trim().replace("\n\n", "\n").into()),
 ];
 
-const MAIL_FORMATS: [Reformatting; 11] = [
+/// Encodings that would have to be guessed. The name of each is a part of its error.
+const REFUSED_ENCODINGS: [Reformatting; 3] = [
+    ("UTF-16", |text| encode_utf16(text, u16::to_le_bytes)),
+    ("UTF-16", |text| encode_utf16(text, u16::to_be_bytes)),
+    ("Windows-1252", |text| {
+        text.replace('—', "\u{97}")
+            .replace('œ', "\u{9c}")
+            .chars()
+            .map(|letter| u8::try_from(letter).expect("one byte"))
+            .collect()
+    }),
+];
+
+const MAIL_FORMATS: [Reformatting; 12] = [
+    ("a dash and a comment in Windows-1252", |text| {
+        [text.split('—').map(str::as_bytes).collect::<Vec<_>>().join(&0x97), b"# Zo\xeb\n".into()].concat()
+    }),
     ("quoted", |text| wrap_lines(text, "> >", "\n")),
     ("in a letter", |text| format!("Dear Ann,\n```\n{text}```\n-- \nBob\n").into()),
     ("wrapped", |text| text.replace("/1 ", "/1\n").into()),
@@ -52,7 +62,7 @@ const MAIL_FORMATS: [Reformatting; 11] = [
 /// The files and responses that contain a checkpoint.
 const CONTAINERS: [Reformatting; 8] = [
     ("evidence", |note| evidence_with(note).to_string().into()),
-    ("evidence in UTF-16", |note| encode_utf16(&format!("{:#}", evidence_with(note)), u16::to_le_bytes)),
+    ("evidence in UTF-16", |note| encode_utf16(&format!("\u{feff}{:#}", evidence_with(note)), u16::to_le_bytes)),
     ("evidence in a letter", |note| wrap_lines(&format!("Dear Ann,\n{:#}\nBob", evidence_with(note)), "> ", "\n")),
     ("evidence of 5 MiB", |note| format!("{}{}", " ".repeat(5 << 20), evidence_with(note)).into()),
     ("GetEvidence", |note| json!({ "evidence": evidence_with(note).to_string() }).to_string().into()),
@@ -164,6 +174,24 @@ async fn reformatting_a_checkpoint_does_not_change_the_verdict() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn key_or_checkpoint_in_another_encoding_is_refused_by_name() {
+    let dealer = AuditedDealer::with_leaves(1).await;
+    let key = dealer.files.read("key");
+
+    for (name, encode) in REFUSED_ENCODINGS {
+        for (key, note) in
+            [(encode(&key), dealer.notes[1].clone().into()), (key.clone().into(), encode(&dealer.notes[1]))]
+        {
+            fs::write(dealer.files.path("key"), key).expect("written");
+            dealer.save_file("1.checkpoint", note);
+
+            assert_contains(&dealer.watch_once(EXIT_ERROR).err, &[name, "UTF-8"]);
+            dealer.remove_saved_files();
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn forked_checkpoint_is_detected_under_any_file_name() {
     let dealer = AuditedDealer::with_leaves(3).await;
@@ -213,7 +241,7 @@ async fn each_skipped_checkpoint_file_is_reported() {
     // Each case has a file's name and content, and the message about it.
     let table = [
         ("notes\u{1b}.txt", "Call Bob.".to_owned(), ".txt is skipped: expected a checkpoint"),
-        ("._1.checkpoint", "\0\u{5}".to_owned(), "._1.checkpoint is skipped: expected a checkpoint"),
+        ("._1.checkpoint", "\0\u{5}".to_owned(), "._1.checkpoint is skipped: expected text in UTF-8"),
         ("cut", dealer.notes[1][..120].to_owned(), "cut is skipped: expected a line with a name and a whole signature"),
         ("false", dealer.notes[1].replace("\n1\n", "\n2\n"), "false is skipped: its signature is false"),
         ("unknown", checkpoint_of(LOG_NAME), "unknown is skipped: it is not signed with this key"),

@@ -44,7 +44,7 @@ async fn new_database_has_a_signed_checkpoint_from_the_start() {
     stop_dealer(serve);
 
     let store = SqliteStore::open(&files.path("x.db")).await.expect("a store");
-    let note = store.log().expect("a log").read_log_state().await.expect("its state").checkpoint.expect("a checkpoint");
+    let note = store.parts().log.read_log_state().await.expect("its state").checkpoint.expect("a checkpoint");
     assert_eq!(note.lines().nth(1), Some("3"));
     store.close().await;
 }

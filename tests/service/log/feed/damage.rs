@@ -11,6 +11,7 @@ use razz_dealer::pb::{self, UnreadableReason as Reason};
 use support::requests::{deposit, player};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
+use support::wallet_of;
 
 use super::{FeedReader, all_entries, append_leaves_sql, blob_literal, play_raked_hands, tamper, unknown_leaves};
 
@@ -97,8 +98,8 @@ async fn feed_does_not_mistake_a_tampered_record_for_a_newer_format(db: &TestDb)
         server.deposit(number, 5).await;
         let player = PlayerId::new(&player(number)).expect("an id");
         sql.push(format!("UPDATE wallet_records SET bytes = {} WHERE player = '{player}';", blob_literal(db, bytes)));
-        let hash = chain(Hash::default(), &Stream::Wallet(player.clone()), Seq(1), bytes);
-        leaves.push(Leaf { subject: Subject::Wallet { player, seq: Seq(1) }, hash }.encode());
+        let hash = chain(Hash::default(), &Stream::Wallet(wallet_of(&player)), Seq(1), bytes);
+        leaves.push(Leaf { subject: Subject::Wallet { key: wallet_of(&player), seq: Seq(1) }, hash }.encode());
     }
 
     all_entries(&server).await;

@@ -15,6 +15,7 @@ use support::forged_db::table_id;
 use support::forger::chain_records;
 use support::model::{chips, player, settings};
 use support::test_server::TestServer;
+use support::wallet_of;
 
 use super::{all_entries, append_leaves_sql, blob_literal};
 use crate::log::signed_db::{HAND_LEAF, SignedDb};
@@ -118,12 +119,12 @@ async fn transfer_must_belong_to_its_wallet_and_have_a_valid_time() {
     let mut db = SignedDb::with_leaves(INTACT_LEAVES).await;
 
     for (logged, recorded, stored_at, _) in cases {
-        let transfer = Transfer::for_wallet(&player(recorded), chips(1), TransferKind::Deposit);
+        let transfer = Transfer::for_wallet(&wallet_of(&player(recorded)), chips(1), TransferKind::Deposit);
         let record = WalletRecord { origin: Origin::default(), transfer, balance: chips(1) };
-        let record = ChainedRecord::next(&Stream::Wallet(player(logged)), Tip::default(), record.encode());
+        let record = ChainedRecord::next(&Stream::Wallet(wallet_of(&player(logged))), Tip::default(), record.encode());
         let values = format!("'{logged}', {stored_at}, 1, '', ''");
         let row = ["wallet_records", "player, stored_at, amount, actor, request_id", &values];
-        log_records(&mut db, Subject::Wallet { player: player(logged), seq: Seq(1) }, &[record], row).await;
+        log_records(&mut db, Subject::Wallet { key: wallet_of(&player(logged)), seq: Seq(1) }, &[record], row).await;
     }
 
     assert_eq!(read_reasons(&db).await, cases.map(|(.., reason)| reason));

@@ -110,7 +110,7 @@ async fn damaged_column_affects_only_its_own_entry(db: &TestDb) {
             Subject::Table { seq: Seq(seq), .. } if seq % 2 == 0 => {
                 ("table", "table_id", format!("seq = {seq}"), seq / 2)
             }
-            Subject::Wallet { player, seq: Seq(seq) } if seq % 2 == 0 && player.as_str() == "player-4" => {
+            Subject::Wallet { key: player, seq: Seq(seq) } if seq % 2 == 0 && player.as_str() == "player-4" => {
                 ("wallet", "player", format!("player = 'player-4' AND seq = {seq}"), seq / 2)
             }
             _ => continue,
@@ -162,8 +162,7 @@ async fn out_of_range_timestamp_makes_entry_unreadable(db: &TestDb) {
             }
             // The table is created too early.
             subject @ Subject::Table { table, seq: Seq(1) } => {
-                let found =
-                    server.store.log().expect("a log").load_subject_records(std::slice::from_ref(&subject)).await;
+                let found = server.store.parts().log.load_subject_records(std::slice::from_ref(&subject)).await;
                 let bytes = found.expect("read").remove(0).expect("a record").record.bytes;
                 let mut record = pb::record::TableRecord::decode(&bytes[..]).expect("a record");
                 record.origin.as_mut().expect("an origin").at_us = i64::MIN;

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use prost_reflect::{DescriptorPool, DynamicMessage};
+use razz_dealer::internal::trust::crypto_provider;
 use razz_dealer::pb;
 use support::command::{OutputWithTimeout, ServeProcess, command, provide_deck_key};
 use support::test_dealer::TestDb;
@@ -14,9 +15,9 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, oneshot};
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use tokio_rustls::rustls::{ServerConfig, crypto};
 
 use super::webhook_secret;
 
@@ -71,7 +72,7 @@ impl Receiver {
 
         let certificate = CertificateDer::from_pem_file(folder.path().join("tls.crt")).expect("a certificate");
         let key = PrivateKeyDer::from_pem_file(folder.path().join("tls.key")).expect("a key");
-        let tls = ServerConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+        let tls = ServerConfig::builder_with_provider(crypto_provider());
         let tls = tls.with_safe_default_protocol_versions().expect("TLS").with_no_client_auth();
         let tls = TlsAcceptor::from(Arc::new(tls.with_single_cert(vec![certificate], key).expect("TLS")));
 

@@ -84,7 +84,7 @@ async fn read_page(store: &dyn Store, page: &PageQuery, hands: &[SyntheticHand])
         PageQuery::Tables(filter) => drop(store.lobby(filter, None, PAGE_SIZE).await.expect("tables")),
         PageQuery::Wallets(currency) => {
             let filter = WalletFilter::Currency(Currency::new(currency).unwrap_or_default());
-            store.parts().wallet_lists.expect("lists").list_wallets(&filter, None, PAGE_SIZE).await.expect("wallets");
+            store.parts().wallet_lists.list_wallets(&filter, None, PAGE_SIZE).await.expect("wallets");
         }
     }
 }

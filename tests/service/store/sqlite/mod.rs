@@ -129,7 +129,7 @@ async fn closed_store_returns_unreachable_error() {
         |error: Option<StoreError>| assert!(matches!(error, Some(StoreError::Unreachable(_))), "{error:?}");
     assert_unreachable(store.commit(model.epoch, model.act("act")).await.err());
     assert_unreachable(store.table(model.id).await.err());
-    assert_unreachable(store.total().await.err());
+    assert_unreachable(store.parts().log_audit.chip_totals_by_currency().await.err());
     store.close().await;
 }
 

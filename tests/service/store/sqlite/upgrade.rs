@@ -3,7 +3,6 @@
 
 use std::path::Path;
 
-use razz_dealer::internal::audit::reconcile;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::internal::store::staff::{StaffQuery, StaffRecord};
@@ -67,7 +66,7 @@ async fn migrated_database_keeps_data_and_supports_currencies() {
         let mut model = model.clone();
         model.commit(&store, model.withdraw(1, "out", 100)).await.expect("an old wallet goes on");
         assert_matches_model(&store, &Model::with_players_in(&store, 2, currency("cup"), &[100]).await).await;
-        assert_eq!(reconcile(&store, None, &mut |_| {}).await.expect("reconciled").findings, []);
+        assert_eq!(support::audits::reconcile(&store, None).await.findings, []);
     }
 }
 
@@ -94,7 +93,7 @@ async fn migration_preserves_staff_record_digest() {
     run_sql(&mut raw_connection(&source).await, insert).await.expect("a record");
 
     let digests = async |store: SqliteStore| {
-        let records = store.parts().staff.expect("the part").staff_records(StaffQuery::From(1), 10).await;
+        let records = store.parts().staff.staff_records(StaffQuery::From(1), 10).await;
         store.close().await;
         records.expect("readable").iter().map(StaffRecord::digest).collect::<Vec<_>>()
     };

@@ -3,6 +3,7 @@
 use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::internal::record::{TableRecord, WalletRecord};
 use support::test_dealer::seat;
+use support::wallet_of;
 
 use super::Expected::Finding;
 use super::script::Step::{
@@ -24,7 +25,7 @@ fn claim_table_record(data: &mut Data, seq: u64) {
 
     let bytes = &mut last(wallet_rows(data)).stored.record.bytes;
     let mut record = WalletRecord::decode(bytes).expect("a record");
-    record.transfer = Transfer::for_wallet(&player(1), chips(STACK), kind);
+    record.transfer = Transfer::for_wallet(&wallet_of(&player(1)), chips(STACK), kind);
     record.origin = origin.unwrap_or(record.origin);
     *bytes = record.encode();
 }
@@ -56,7 +57,7 @@ async fn change_at_the_resume_point_is_a_finding() {
         ),
         (&[Damage(mark_hand_as_open)], &[Finding("the latest hand is open, but it has an end")]),
         (
-            &[Damage(|data| _ = data.wallets.remove(&player(1)))],
+            &[Damage(|data| _ = data.wallets.remove(&wallet_of(&player(1))))],
             &[Finding("wallet of p1: it is missing, but an earlier check has seen it")],
         ),
         (
@@ -64,7 +65,7 @@ async fn change_at_the_resume_point_is_a_finding() {
             &[Finding("it is missing, but an earlier check has seen it"), Finding("wallets have 0 chips and tables 0")],
         ),
         (
-            &[Damage(|data| data.wallets.get_mut(&player(1)).expect("a wallet").balance = 1)],
+            &[Damage(|data| data.wallets.get_mut(&wallet_of(&player(1))).expect("a wallet").balance = 1)],
             &[Finding("the balance is 1, replay gives 0"), Finding("wallets have 1 chips")],
         ),
     ];

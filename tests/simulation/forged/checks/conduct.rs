@@ -119,7 +119,8 @@ async fn record_dated_before_one_that_it_must_follow_is_a_warning() {
     const BACK: Step = Clock(-2 * SECOND);
     // After this, the clock is between the start and the end of the hand.
     const HAND: Step = Steps(&[Deal, Clock(4 * SECOND), Void, BACK]);
-    const OPEN_DECK: Step = Change(|| TableCommand::OpenDeck { hand: 1, auditor: "eve".into(), reason: "why".into() });
+    const OPEN_DECK: Step =
+        Change(|| TableCommand::OpenDeck { hand: 1, auditor: "eve".into(), reason: "why".into(), quiet: false });
     const EARLIER: &str = "its time is 2 s earlier than that of a record before it";
     const CASES: &[Case] = &[
         (&[BACK, Deposit(1)], &[Warning(EARLIER)]),

@@ -10,6 +10,7 @@ mod staff;
 
 use razz_dealer::internal::record::{HandRecord, TableRecord, WalletRecord};
 use razz_dealer::internal::store::{StoredRecord, StoredTransfer};
+use support::wallet_of;
 
 use crate::clock::room::{TABLE, player};
 use crate::memory::Data;
@@ -43,7 +44,7 @@ async fn assert_cases(set_up: &[Step], cases: &[Case]) {
         let report = script.audit().await;
 
         let findings: Vec<String> = report.records.findings.iter().map(ToString::to_string).collect();
-        let warnings = report.warnings;
+        let warnings: Vec<String> = report.warnings.into_iter().map(|warning| warning.text).collect();
         if !messages_match(&findings, &warnings, expected) {
             mismatches.push(format!("case {index}: expected {expected:?}, got {findings:#?} and {warnings:#?}"));
         }
@@ -71,7 +72,7 @@ fn hand_rows(data: &mut Data, number: u64) -> &mut Vec<StoredRecord> {
 
 /// Returns the transfers of p1.
 fn wallet_rows(data: &mut Data) -> &mut Vec<StoredTransfer> {
-    &mut data.wallets.get_mut(&player(1)).expect("a wallet").records
+    &mut data.wallets.get_mut(&wallet_of(&player(1))).expect("a wallet").records
 }
 
 fn last<T>(rows: &mut [T]) -> &mut T {

@@ -7,6 +7,7 @@ use razz_dealer::internal::fairness::{DeckSecret, HandRef, SaltsKey, Seed, seal}
 use razz_dealer::internal::record::{HandRecord, OpenDeck};
 use support::forger::open_deck;
 use support::test_dealer::{sealing_key, seat};
+use support::wallet_of;
 
 use super::Expected::Finding;
 use super::script::Step::{
@@ -159,13 +160,16 @@ async fn table_or_wallet_that_contradicts_its_records_is_a_finding() {
                 Finding("tables 2001, but deposits minus withdrawals are 2000"),
             ],
         ),
-        (&[Damage(|data| _ = data.wallets.entry(player(3)).or_default())], &[Finding("p3: it has no records")]),
+        (
+            &[Damage(|data| _ = data.wallets.entry(wallet_of(&player(3))).or_default())],
+            &[Finding("p3: it has no records")],
+        ),
         (
             &[Damage(|data| wallet_rows(data)[0].transfer.chips = chips(1))],
             &[Finding("the transfer in its row is 1 from outside")],
         ),
         (
-            &[Damage(|data| data.wallets.get_mut(&player(1)).expect("a wallet").tip.seq.0 = 1)],
+            &[Damage(|data| data.wallets.get_mut(&wallet_of(&player(1))).expect("a wallet").tip.seq.0 = 1)],
             &[
                 Finding("the last record is 1 with the hash"),
                 Finding("the balance is 0, replay gives 1000"),

@@ -7,7 +7,7 @@ use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, check_since
 use razz_dealer::internal::engine::{
     Currency, Hand, Level, Micros, Table, TableCommand, TableEvent, TableSettings, Tournament,
 };
-use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::ledger::{TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, HandRecord, Origin, Stream, TableRecord, WalletRecord};
 use razz_dealer::internal::store::StoredRecord;
 use razz_dealer::internal::store::staff::{StaffKind, StaffRecord, StaffRequest};
@@ -156,7 +156,7 @@ impl Script {
 async fn run_dealer(room: &mut Room, step: Step) {
     const SECOND_TABLE: TableId = TableId([2; 16]);
     let player = player(1);
-    let wallet = player.wallet_key(&room.store.data().tables[&room.table].currency);
+    let wallet = WalletKey::new(&player, &room.store.data().tables[&room.table].currency);
     let hands = room.store.data().tables[&room.table].hands;
     let context = room.context();
 
@@ -189,7 +189,7 @@ async fn run_dealer(room: &mut Room, step: Step) {
 }
 
 async fn seize(room: &mut Room, units: i64) {
-    let wallet = player(1).wallet_key(&room.store.data().tables[&room.table].currency);
+    let wallet = WalletKey::new(&player(1), &room.store.data().tables[&room.table].currency);
     let context = room.context();
     room.dealer(0).seize(&wallet, chips(units), "", "collusion", &context).await.expect("seized");
 }

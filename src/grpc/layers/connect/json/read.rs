@@ -255,5 +255,5 @@ fn describe_type(kind: &Kind) -> String {
 }
 
 fn invalid_field(path: &str, expected: &str) -> BadRequest {
-    BadRequest { fields: vec![(path.to_owned(), expected.to_owned())] }
+    BadRequest::one(path, expected)
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 use sqlx::postgres::PgSslMode;
-use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
+use tokio_rustls::rustls::crypto::CryptoProvider;
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{ClientConfig, Error, InconsistentKeys, SupportedProtocolVersion};
@@ -14,7 +14,7 @@ use tokio_rustls::rustls::{ClientConfig, Error, InconsistentKeys, SupportedProto
 use super::address::Address;
 use crate::input;
 use crate::postgres_url::Parameters;
-use crate::trust::{self, Verifier};
+use crate::trust::{self, Verifier, crypto_provider};
 
 /// The CAs that are trusted to sign the server's certificate.
 #[derive(Clone)]
@@ -102,7 +102,7 @@ impl TlsSettings {
 
     /// Builds the rustls configuration. The files are reread for each connection, to pick up renewed certificates.
     pub fn build_config(&self) -> Result<ClientConfig, String> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = crypto_provider();
         let roots = match &self.roots {
             TrustedRoots::Any => None,
             TrustedRoots::Public | TrustedRoots::System => Some(trust::native_ca_certificates()),
@@ -153,7 +153,7 @@ fn load_client_identity(
         (read_pem_objects("sslcert", certificate)?, read_parameter_file("sslkey", key)?);
 
     // Decode a copy of the file as text for the PEM parser. Keep the original bytes, because a DER key is binary.
-    let pem = input::normalise_encoding(key.clone()).unwrap_or_default();
+    let pem = input::decode_parts(&key).unwrap_or_default();
     let key = PrivateKeyDer::from_pem_slice(&pem).ok().or_else(|| PrivateKeyDer::try_from(key).ok());
     let key = key.and_then(|key| provider.key_provider.load_private_key(key).ok());
     let key = key.ok_or("sslkey has no usable key. If it is encrypted, decrypt it with `openssl pkey`")?;
@@ -175,7 +175,7 @@ fn read_parameter_file(parameter: &str, path: &Path) -> Result<Vec<u8>, String> 
 }
 
 fn read_pem_objects<T: PemObject>(parameter: &str, path: &Path) -> Result<Vec<T>, String> {
-    let pem = input::normalise_encoding(read_parameter_file(parameter, path)?).unwrap_or_default();
+    let pem = input::decode_parts(&read_parameter_file(parameter, path)?).unwrap_or_default();
     let all = T::pem_slice_iter(&pem).collect::<Result<Vec<T>, _>>().unwrap_or_default();
     if all.is_empty() {
         Err(format!("the file in {parameter} is not in the PEM format, or has the wrong type of content"))

@@ -176,7 +176,7 @@ async fn aborted_audit_keeps_earlier_findings() {
     let store = SqliteStore::open(&path).await.expect("a store");
 
     let unfinished =
-        razz_dealer::internal::audit::reconcile(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
+        razz_dealer::audit::reconcile_with_warnings(&store, None, &mut |_| {}).await.expect_err("there are no wallets");
 
     let findings = played.names.describe(&unfinished.so_far.findings);
     let expected =

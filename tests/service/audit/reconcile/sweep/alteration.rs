@@ -10,7 +10,7 @@ use sqlx::error::{DatabaseError, ErrorKind};
 use support::test_dealer::{chips, context};
 
 use super::database::{Location, Owner};
-use super::room::{DAY, PRIVATE, Room, backdate_sql, new_dealer, player, table_id};
+use super::room::{DAY, PRIVATE, Room, backdate_sql, new_dealer, table_id};
 
 #[derive(Debug)]
 pub enum Alteration {
@@ -117,7 +117,7 @@ impl Sandbox {
         let store = self.location.open().await.expect("a store");
         let dealer = new_dealer(&store, age);
         if matches!(alteration, Alteration::BackdatedDeposit) {
-            dealer.deposit(player("ghost"), chips(7_000), &context()).await.expect("deposited");
+            dealer.deposit(support::wallet_key("ghost"), chips(7_000), &context()).await.expect("deposited");
         } else {
             let settle = TableRequest::Settle { hand: 2 };
             dealer.play(table_id(PRIVATE), &context(), &settle, &Viewer::Public).await.expect("settled");

@@ -150,7 +150,7 @@ impl Room {
             check_since(&*store, &self.scope, Some(&Baselines::default()), Extent::Full, None, &mut |_| {}).await;
         store.close().await;
 
-        assert_eq!(report.warnings, [""; 0]);
+        assert_eq!(report.warnings, []);
         assert_eq!(AuditResult::from(report).findings, []);
         result.expect("a whole audit").expect("baselines")
     }
@@ -181,7 +181,7 @@ impl Room {
 
         let settle = TableRequest::Settle { hand: 4 };
         dealer.play(table_id(MAIN), &context, &settle, &Viewer::Public).await.expect("settled");
-        dealer.deposit(player("bob"), chips(11), &context).await.expect("deposited");
+        dealer.deposit(support::wallet_key("bob"), chips(11), &context).await.expect("deposited");
         let add = TableCommand::AddChips { player: player("bob"), chips: chips(5) };
         dealer.change_table(table_id(MAIN), add, &context).await.expect("added");
 
@@ -229,7 +229,7 @@ impl Day<'_> {
     async fn lengthen_log(&mut self, deposits: usize) {
         for number in 0..deposits {
             let context = context_with_id(&format!("filler {number}"));
-            self.server.dealer.deposit(player("filler"), chips(1), &context).await.expect("deposited");
+            self.server.dealer.deposit(support::wallet_key("filler"), chips(1), &context).await.expect("deposited");
         }
     }
 

@@ -16,6 +16,7 @@ use support::requests::{ONE_HOUR, TABLE, create, deal, deposit, get_table, playe
 use support::six_max::player_id;
 use support::test_dealer::TestDb;
 use support::wait::TIMEOUT;
+use support::wallet_of;
 use tempfile::TempDir;
 
 pub const LOG_NAME: &str = "test.example/razz";
@@ -163,12 +164,12 @@ impl Contents {
         let store = db.store().await;
         let mut balances = Vec::new();
         for number in 1..=3 {
-            balances.push(store.wallet(&player_id(&player(number))).await.expect("a wallet").1.balance);
+            balances.push(store.wallet(&wallet_of(&player_id(&player(number)))).await.expect("a wallet").1.balance);
         }
         let open_hands = store.open_hands(None, 10).await.expect("hands").len();
-        let staff = store.parts().staff.expect("staff records");
+        let staff = store.parts().staff;
         let staff_records = staff.staff_records(StaffQuery::Cases(&player(2)), 10).await.expect("records").len();
-        let log = store.log().expect("a log").read_log_state().await.expect("its state");
+        let log = store.parts().log.read_log_state().await.expect("its state");
         store.close().await;
         Contents { balances, open_hands, staff_records, log }
     }
