@@ -33,7 +33,7 @@ pub mod dealer {
 }
 
 pub mod encoding {
-    pub use crate::encoding::*;
+    pub use crate::text::encoding::*;
 }
 
 pub mod engine {
@@ -141,7 +141,7 @@ pub mod tlog {
 }
 
 pub mod trust {
-    pub use crate::trust::crypto_provider;
+    pub use crate::network::trust::crypto_provider;
 }
 
 pub mod world {

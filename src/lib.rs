@@ -30,16 +30,11 @@ pub use {anyhow, prost, prost_types, tokio, tonic};
 
 // Utilities that know nothing of poker. `world` is the only source of time and randomness.
 mod config;
-mod encoding;
-mod https;
-mod input;
-mod loopback;
+mod network;
 mod os;
-mod postgres_url;
 mod sha256;
 pub mod telemetry;
 mod text;
-mod trust;
 pub mod world;
 
 // The pure core: rules, chips, records and proofs. It does no I/O and reads no clock.

@@ -11,8 +11,8 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint, Error, I
 
 use super::bearer::Bearer;
 use super::health::AcceptAnyCertificate;
-use crate::loopback::is_loopback_host;
-use crate::trust::Verifier;
+use crate::network::loopback::is_loopback_host;
+use crate::network::trust::Verifier;
 
 /// The interval between keep-alive pings while a call is open, and the timeout for each ping.
 const PING_INTERVAL: Duration = Duration::from_secs(10);

@@ -9,7 +9,7 @@ use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
 use tonic::{Request, Status};
 
-use crate::input;
+use crate::os::input;
 
 /// How often the token file is reread.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);

@@ -20,8 +20,8 @@ use tonic::{Code, Status};
 
 use super::health::AcceptAnyCertificate;
 use super::{Address, Client, FailedCall, Tls, reason};
+use crate::network::trust::crypto_provider;
 use crate::pb;
-use crate::trust::crypto_provider;
 
 /// The total time limit for all probes.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -9,8 +9,8 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use super::{Address, Tls};
+use crate::network::trust::crypto_provider;
 use crate::pb::dealer_service_server::SERVICE_NAME;
-use crate::trust::crypto_provider;
 
 /// The header in which a dealer says that it is starting, or why it is held.
 const NOT_READY_HEADER: &str = "razz-not-ready-bin";

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use url::Url;
 
+use crate::network::postgres_url::{UrlParts, has_connection_keywords, is_secret};
 use crate::os;
-use crate::postgres_url::{UrlParts, has_connection_keywords, is_secret};
 
 /// A parsed database URL.
 #[derive(Clone, PartialEq, Eq)]

@@ -6,9 +6,8 @@ use std::path::Path;
 
 use toml_edit::{Document, Item, Value};
 
-use crate::encoding;
-use crate::input;
-use crate::text::describe_lookalike;
+use crate::os::input;
+use crate::text::{describe_lookalike, encoding};
 
 /// The maximum file size, in KiB. A file with all options and their comments is about 8 KiB.
 const MAX_KIB: usize = 256;

@@ -2,7 +2,7 @@
 
 use super::file::FORMAT;
 use super::proof_file;
-use crate::encoding;
+use crate::text::encoding;
 
 /// The number of bytes at the start of a file from which its kind is guessed.
 pub(super) const HEAD_BYTES: usize = 64 * 1024;

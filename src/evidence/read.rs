@@ -10,10 +10,10 @@ use super::file::FORMAT;
 use super::inclusion::Inclusion;
 use super::proof_file::{self, InvalidProofFile, Proof, ProofFile};
 use super::{download, json};
-use crate::encoding;
 use crate::engine::{Card, PlayerId};
 use crate::fairness::{Node, PATH_NODES};
 use crate::ledger::HandId;
+use crate::text::encoding;
 
 /// The size limit of a file. An action takes about 150 bytes, so this allows about 100,000 actions in one hand.
 pub(crate) const MAX_KIB: usize = 16 * 1024;

@@ -11,7 +11,7 @@ use super::checkpoint::Checkpoint;
 use super::inclusion::HEADER as PROOF_HEADER;
 use super::note::{Malformed, SECRET_PREFIX, SIGNATURE_PREFIX, Verifier};
 use super::tree::TreeHash;
-use crate::encoding::{self, NotText};
+use crate::text::encoding::{self, NotText};
 /// Byte order marks as they appear when misread as Windows-1252.
 const MISREAD_BYTE_ORDER_MARKS: [&str; 3] = ["ï»¿", "ÿþ", "þÿ"];
 /// The length of a key ID plus an Ed25519 signature.

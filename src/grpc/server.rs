@@ -31,10 +31,11 @@ use super::net::admission::Limits;
 use super::net::http::Transport;
 use super::net::listener::{self, ConnectionLimits};
 use super::net::tls::{Tls, TlsFiles};
+use super::services;
 use super::services::health::{self, Health};
-use super::{services, status};
+use super::status;
 use crate::dealer::Dealer;
-use crate::loopback::is_loopback_address;
+use crate::network::loopback::is_loopback_address;
 use crate::store::Writable;
 use crate::telemetry::Gauges;
 

@@ -19,9 +19,9 @@ use url::Url;
 
 use super::TelemetryError;
 use super::environment::{Environment, Protocol, Signal, Variable};
-use crate::https::HttpsClient;
-use crate::input;
-use crate::trust::{self, Verifier, crypto_provider};
+use crate::network::https::HttpsClient;
+use crate::network::trust::{self, Verifier, crypto_provider};
+use crate::os::input;
 
 /// The settings for exporting one signal. `T` holds what depends on the protocol.
 pub(super) struct Target<T> {

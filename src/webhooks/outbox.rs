@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 
 use super::Render;
 use crate::evidence::Head;
-use crate::https::HttpsError;
+use crate::network::https::HttpsError;
 use crate::tlog::feed::{Feed, Start};
 use crate::tlog::{Log, LogError};
 use crate::{pb, text};

@@ -12,7 +12,7 @@ use url::{Position, Url, form_urlencoded};
 use super::backoff::parse_retry_after;
 use super::outbox::Post;
 use super::secrets::Secrets;
-use crate::https::{HttpsClient, HttpsError, Proxy};
+use crate::network::https::{HttpsClient, HttpsError, Proxy};
 
 /// A webhook's URL and signing secrets. It does not implement `Debug`, because the URL can contain credentials.
 pub(crate) struct Receiver {

@@ -10,7 +10,7 @@ use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use ring::hmac;
 use zeroize::Zeroizing;
 
-use crate::input;
+use crate::os::input;
 
 /// The secret lengths that Standard Webhooks allows, in bytes.
 const SECRET_BYTES: RangeInclusive<usize> = 24..=64;

@@ -30,12 +30,12 @@ fn forbidden_module_import_is_detected() {
         ("src/fairness/mod.rs", "use super::{engine::Card, world::World};", "may not import world"),
         ("src/fairness/mod.rs", "mod tests { use super::super::world::World; }", "may not import world"),
         ("src/engine/hand.rs", "use crate::{engine::Card, store::Store};", "engine may not import store"),
-        ("src/world.rs", "pub(in crate::cli) fn f() {}", "may not import cli"),
-        ("src/world.rs", "use crate::*;", "may not import *"),
-        ("src/world.rs", "use crate as house;", "may not import the whole crate"),
-        ("src/world.rs", "use crate::{self as house};", "may not import self"),
-        ("src/world.rs", "use razz_dealer::engine::Card;", "may not import the whole crate"),
-        ("src/world.rs", "use super as house;", "may not import the whole crate"),
+        ("src/world/mod.rs", "pub(in crate::cli) fn f() {}", "may not import cli"),
+        ("src/world/mod.rs", "use crate::*;", "may not import *"),
+        ("src/world/mod.rs", "use crate as house;", "may not import the whole crate"),
+        ("src/world/mod.rs", "use crate::{self as house};", "may not import self"),
+        ("src/world/mod.rs", "use razz_dealer::engine::Card;", "may not import the whole crate"),
+        ("src/world/mod.rs", "use super as house;", "may not import the whole crate"),
         ("src/store/mod.rs", "use self::{super::dealer::Dealer};", "may not import the whole crate"),
         ("src/parlour.rs", "", "parlour is missing from ALLOWED_IMPORTS"),
     ];
@@ -168,7 +168,7 @@ fn exemption_from_the_clock_lint_is_detected() {
     assert_detected(
         "src/cli/mod.rs",
         &format!("#![allow(clippy::{WORLD_LINT})]"),
-        "only src/world.rs may read a clock",
+        "only src/world/mod.rs may read a clock",
     );
 }
 

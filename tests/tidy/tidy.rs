@@ -14,34 +14,26 @@ use source::Source;
 /// The modules of `src/`, and the modules that each may use. [`ARCHITECTURE`] shows the same table.
 const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("engine", &[]),
-    ("encoding", &[]),
-    ("input", &["encoding"]),
     ("text", &[]),
     ("world", &[]),
     ("sha256", &[]),
-    ("loopback", &[]),
-    ("os", &["world"]),
-    ("postgres_url", &["os"]),
-    ("trust", &["input"]),
-    ("https", &["trust"]),
-    ("config", &["input", "text", "postgres_url", "os", "encoding"]),
-    ("telemetry", &["input", "text", "world", "trust", "https", "os"]),
+    ("os", &["text", "world"]),
+    ("network", &["os"]),
+    ("config", &["os", "text", "network"]),
+    ("telemetry", &["os", "text", "world", "network"]),
     ("pb", &["engine"]),
     ("fairness", &["engine", "sha256"]),
     ("ledger", &["engine"]),
-    ("identity", &["engine", "ledger", "encoding"]),
+    ("identity", &["engine", "ledger", "text"]),
     ("keyfile", &["fairness", "world", "evidence", "os"]),
     ("record", &["engine", "ledger", "pb", "sha256"]),
     ("replay", &["engine", "fairness", "ledger", "record"]),
-    ("history", &["engine", "ledger", "record", "replay", "text", "encoding"]),
-    ("evidence", &["engine", "fairness", "ledger", "record", "replay", "pb", "text", "sha256", "encoding"]),
-    (
-        "store",
-        &["engine", "input", "ledger", "record", "telemetry", "world", "evidence", "postgres_url", "trust", "os"],
-    ),
+    ("history", &["engine", "ledger", "record", "replay", "text"]),
+    ("evidence", &["engine", "fairness", "ledger", "record", "replay", "pb", "text", "sha256"]),
+    ("store", &["engine", "os", "ledger", "record", "telemetry", "world", "evidence", "network"]),
     ("tlog", &["engine", "evidence", "history", "ledger", "record", "replay", "store", "world"]),
     ("reports", &["engine", "ledger", "record", "replay", "store", "tlog", "world"]),
-    ("webhooks", &["evidence", "https", "input", "pb", "store", "telemetry", "text", "tlog", "world"]),
+    ("webhooks", &["evidence", "network", "os", "pb", "store", "telemetry", "text", "tlog", "world"]),
     (
         "dealer",
         &[
@@ -73,7 +65,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
             "fairness",
             "history",
             "identity",
-            "input",
+            "os",
             "ledger",
             "record",
             "replay",
@@ -87,31 +79,16 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
             "evidence",
             "tlog",
             "reports",
-            "https",
+            "network",
             "sha256",
-            "os",
-            "loopback",
-            "trust",
         ],
     ),
-    ("client", &["engine", "input", "pb", "trust", "loopback"]),
+    ("client", &["engine", "os", "pb", "network"]),
     ("cutter", &["client", "engine", "evidence", "fairness", "ledger", "pb", "record", "world"]),
     ("lists", &["pb", "text"]),
     (
         "console",
-        &[
-            "client",
-            "engine",
-            "evidence",
-            "identity",
-            "ledger",
-            "lists",
-            "pb",
-            "telemetry",
-            "text",
-            "world",
-            "loopback",
-        ],
+        &["client", "engine", "evidence", "identity", "ledger", "lists", "pb", "telemetry", "text", "world", "network"],
     ),
     (
         "lab",
@@ -287,8 +264,8 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
             violations.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
         }
 
-        if kind == "rs" && path != "src/world.rs" && line.contains(WORLD_LINT) {
-            violations.push((number, "only src/world.rs may read a clock or draw random numbers".to_owned()));
+        if kind == "rs" && path != "src/world/mod.rs" && line.contains(WORLD_LINT) {
+            violations.push((number, "only src/world/mod.rs may read a clock or draw random numbers".to_owned()));
         }
 
         for folder in LOCAL_FOLDERS {

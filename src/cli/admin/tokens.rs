@@ -12,9 +12,8 @@ use crate::cli::exit::CLEAN;
 use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::engine::Micros;
 use crate::identity::{Caller, Role, SigningKey, TokenKeys, TokenRules};
-use crate::input;
 use crate::ledger::HOUSE;
-use crate::os;
+use crate::os::{self, input};
 use crate::world::World;
 
 /// The length of a day in microseconds.

@@ -7,8 +7,7 @@ use anyhow::Context;
 use super::error_hints::{ConnectionOptionSet, Target, check_target_connections};
 use crate::client::{Address, Client, Tls};
 use crate::config::TokenConfig;
-use crate::input;
-use crate::os::shell_quote;
+use crate::os::{input, shell_quote};
 
 /// Options for connecting to a service that uses TLS or authentication.
 #[derive(Clone, Debug, clap::Args)]

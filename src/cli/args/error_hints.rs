@@ -6,9 +6,9 @@ use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
 use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose, is_connection_loss};
-use crate::input;
+use crate::network::trust::SIGNATURE_ADVICE;
+use crate::os::input;
 use crate::text::escape_line;
-use crate::trust::SIGNATURE_ADVICE;
 
 const PORT_HINT: &str = "give --connect the address of the dealer's --listen (port 50051 by default)";
 const TOKEN_SOURCE_HINT: &str = "from your identity provider or `razz-dealer tokens issue`";

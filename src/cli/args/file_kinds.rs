@@ -9,10 +9,9 @@ use zeroize::Zeroizing;
 
 use crate::cli::exit::{UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
-use crate::encoding;
 use crate::evidence::{EVIDENCE_FORMAT, Verifier, saved};
 use crate::os;
-use crate::text::escape_for_terminal;
+use crate::text::{encoding, escape_for_terminal};
 
 /// The number of bytes read from the start of a file to detect its type.
 const HEAD_BYTES: u16 = 32 * 1024;

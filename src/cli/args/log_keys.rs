@@ -9,7 +9,8 @@ use super::verifier_keys;
 use crate::cli::files;
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::{Signer, Verifier, saved};
-use crate::{input, keyfile};
+use crate::keyfile;
+use crate::os::input;
 
 /// Loads the keys from `--tlog-key-file`. The result is empty if the option is not set.
 pub(in crate::cli) fn load_configured_keys(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {

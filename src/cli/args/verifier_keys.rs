@@ -4,7 +4,8 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 
 use crate::evidence::{Verifier, saved};
-use crate::{input, text};
+use crate::os::input;
+use crate::text;
 
 /// The verifier keys of a log.
 #[derive(Clone, Debug, Default, clap::Args)]

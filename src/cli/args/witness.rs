@@ -14,7 +14,7 @@ use super::log_keys::{self, DefaultKeyFiles};
 use crate::cli::files;
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig, WitnessConfig};
 use crate::evidence::{Head, TreeHash};
-use crate::input;
+use crate::os::input;
 use crate::record::Micros;
 use crate::tlog::hold::{Guard, Witness};
 

@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 
 use crate::cli::output::warn;
-use crate::{input, os};
+use crate::os::{self, input};
 
 /// Parses the value of `--time-zone`.
 pub(in crate::cli) fn parse(name: &str) -> Result<TimeZone, &'static str> {

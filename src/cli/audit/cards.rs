@@ -13,7 +13,7 @@ use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::engine::Seat;
 use crate::evidence::saved;
 use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
-use crate::input;
+use crate::os::input;
 use crate::text::escape_for_terminal;
 use crate::world::World;
 

@@ -9,7 +9,7 @@ use anyhow::anyhow;
 use crate::cli::output::format_error_chain;
 use crate::evidence::saved::{self, RecoveredCheckpoint};
 use crate::evidence::{Checkpoint, MAX_FILE_KIB};
-use crate::input;
+use crate::os::input;
 use crate::text::escape_for_terminal;
 
 /// The extension of checkpoint files. This constant and the next four define the layout of a log watcher's folder.

@@ -18,8 +18,8 @@ use crate::client::{Address, Pool, Problem, ProblemKind, Tls};
 use crate::config::{ServeConfig, parse_listen_address, parse_log_filter, parse_switch};
 use crate::console::{Access, Console, LateKeys};
 use crate::grpc::{PageServer, ROLES, TlsFiles};
-use crate::input;
-use crate::loopback::is_loopback_address;
+use crate::network::loopback::is_loopback_address;
+use crate::os::input;
 use crate::telemetry::{self, Telemetry};
 use crate::world::World;
 

@@ -9,7 +9,7 @@ use crate::cli::exit::UNAVAILABLE;
 use crate::cli::signals;
 use crate::client::Pool;
 use crate::config::ServeConfig;
-use crate::loopback::is_loopback_address;
+use crate::network::loopback::is_loopback_address;
 use crate::world::panics;
 use crate::{grpc, os, telemetry};
 

@@ -8,7 +8,7 @@ use anyhow::Context;
 use crate::config::WebhooksConfig;
 use crate::evidence::Head;
 use crate::grpc;
-use crate::https::Proxy;
+use crate::network::https::Proxy;
 use crate::tlog::Log;
 use crate::tlog::feed::Start;
 use crate::webhooks::{Receiver, Render, SecretSource, Webhooks};

@@ -19,10 +19,10 @@ use super::renewal::{CredentialsInUse, Lifetime};
 use crate::engine::Micros;
 use crate::grpc::methods::{self, Method};
 use crate::grpc::net::BoxFuture;
-use crate::https::Proxy;
 use crate::identity::{
     Caller, ClaimRules, Revocations, TokenError, TokenKeys, TokenRejection, TokenRules, VerifiedCaller,
 };
+use crate::network::https::Proxy;
 use crate::telemetry;
 use crate::world::World;
 

@@ -11,8 +11,8 @@ use tonic::Status;
 use url::{Position, Url};
 
 use crate::grpc::net::BoxFuture;
-use crate::https::{HttpsClient, Proxy};
-use crate::input;
+use crate::network::https::{HttpsClient, Proxy};
+use crate::os::input;
 
 /// How often a key file is reloaded.
 const FILE_RELOAD_INTERVAL: Duration = Duration::from_secs(2);

@@ -20,7 +20,7 @@ use crate::grpc::net::peer::Peer;
 use crate::grpc::net::ticket::NeedsSeat;
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
-use crate::loopback::is_local_request;
+use crate::network::loopback::is_local_request;
 use crate::pb::watch_service_server::SERVICE_NAME as WATCH_SERVICE;
 
 /// Admits only the calls that the method table allows. Adds an `Arc<Caller>` to the extensions of an admitted request,

@@ -18,7 +18,7 @@ use tonic_health::server::{HealthReporter, HealthService};
 use super::gate::{Closed, Gate};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::peer::Peer;
-use crate::loopback::is_local_request;
+use crate::network::loopback::is_local_request;
 use crate::pb;
 
 #[derive(Clone)]

@@ -1,10 +1,10 @@
-//! Decodes a file one chunk at a time, by the rules of [`crate::encoding`].
+//! Decodes a file one chunk at a time, by the rules of [`crate::text::encoding`].
 //!
 //! Invalid bytes become U+FFFD. That is harmless in a name or a comment, and causes an error in any field that is used.
 
 use std::io::{self, ErrorKind, Read};
 
-use crate::encoding::reject_zero_bytes;
+use crate::text::encoding::reject_zero_bytes;
 
 const CHUNK_BYTES: usize = 64 * 1024;
 const BYTE_ORDER_MARK: char = '\u{feff}';

@@ -34,7 +34,7 @@ const CERTIFICATE_ADVICE: &str = "The server needs an X.509 version 3 certificat
 
 /// Substrings of rustls errors, each with the advice to append to the error.
 const TLS_ADVICE: [(&str, &str); 7] = [
-    ("UnsupportedSignatureAlgorithm", crate::trust::SIGNATURE_ADVICE),
+    ("UnsupportedSignatureAlgorithm", crate::network::trust::SIGNATURE_ADVICE),
     ("UnsupportedCertVersion", CERTIFICATE_ADVICE),
     ("CaUsedAsEndEntity", CERTIFICATE_ADVICE),
     ("not valid for name", CERTIFICATE_ADVICE),

@@ -8,10 +8,9 @@ use serde_json::value::RawValue;
 
 use super::level::SetLevel;
 use crate::dealer::InvalidFields;
-use crate::encoding;
 use crate::grpc::{Call, JsonMembers, read_json_members};
-use crate::input;
-use crate::text::describe_lookalike;
+use crate::os::input;
+use crate::text::{describe_lookalike, encoding};
 
 /// Enough for more than a million requests.
 const MAX_KIB: usize = 256 * 1024;

@@ -22,10 +22,9 @@ use crate::audit::{
 };
 use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
-use crate::encoding;
 use crate::evidence::{Frontier, TreeHash};
 use crate::ledger::{TableId, WalletKey};
-use crate::text::escape_for_terminal;
+use crate::text::{encoding, escape_for_terminal};
 
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(200);

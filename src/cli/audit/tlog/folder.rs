@@ -13,9 +13,9 @@ use crate::cli::audit::checkpoint_files::{
 };
 use crate::cli::files;
 use crate::evidence::{Checkpoint, Verifier, saved};
+use crate::os::{self, input};
 use crate::text::escape_line;
 use crate::tlog::watcher::Alarm;
-use crate::{input, os};
 
 /// The number of recent checkpoints that are always kept. Older ones are pruned to one per [`PRUNED_SPACING`], because
 /// a checkpoint vouches for all earlier ones. The older ones that remain show when an entry was first signed.

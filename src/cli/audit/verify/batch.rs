@@ -13,8 +13,8 @@ use crate::evidence::{
     AnyFile, CheckedHand, Contradiction, CrossCheck, Deal, EvidenceFile, Failure, MAX_FILE_KIB, Proof, ProofFile,
     TrustedInputs,
 };
-use crate::input;
 use crate::ledger::HandId;
+use crate::os::input;
 use crate::text::escape_for_terminal;
 
 const NEEDS_KEY: &str = "\

@@ -7,12 +7,11 @@ use anyhow::anyhow;
 
 use super::truncate_error;
 use crate::cli::output::warn;
-use crate::encoding;
 use crate::evidence::CheckedHand;
 use crate::evidence::receipts::{CutGrade, DowngradeReason, MAX_KIB, Receipts, TableHandNumber, UncutReason};
-use crate::input;
 use crate::ledger::TableId;
-use crate::text::escape_for_terminal;
+use crate::os::input;
+use crate::text::{encoding, escape_for_terminal};
 
 /// The maximum number of hands that `format_hand_list` lists. Any further hands are only counted.
 const MAX_LISTED_HANDS: usize = 20;

@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::hand_list;
-use crate::encoding;
+use crate::text::encoding;
 
 /// The start of the `._NAME` files in which macOS stores attributes, in zip files and on other systems' drives.
 const APPLE_DOUBLE_MAGIC: [u8; 4] = [0x00, 0x05, 0x16, 0x07];

@@ -8,11 +8,11 @@ use anyhow::Context;
 use uuid::Uuid;
 
 use crate::cli::files;
-use crate::encoding;
 use crate::evidence::MAX_FILE_KIB;
 use crate::evidence::receipts::TableHandNumber;
-use crate::input;
 use crate::ledger::TableId;
+use crate::os::input;
+use crate::text::encoding;
 
 pub(in crate::cli) const FILE_NAME: &str = "hands-without-receipts.txt";
 

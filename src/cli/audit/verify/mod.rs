@@ -17,12 +17,12 @@ use super::cards::read_secret;
 use crate::cli::args::VerifierKeys;
 use crate::cli::bytes::decode_hex_or_base64;
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
-use crate::encoding;
 pub use crate::evidence::InvalidProofFile;
 pub(in crate::cli) use crate::evidence::PROOF_FORMAT as FORMAT;
 use crate::evidence::{EVIDENCE_FORMAT, MAX_PROOF_KIB, ProofFile, TrustedInputs};
 use crate::fairness::Root;
-use crate::{input, text};
+use crate::os::input;
+use crate::text::{self, encoding};
 
 /// All options of `verify`.
 #[derive(Clone, Debug, clap::Args)]

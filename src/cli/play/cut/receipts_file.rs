@@ -8,9 +8,9 @@ use anyhow::ensure;
 
 use crate::cli::files::sync_parent_folder;
 use crate::cutter::Cutter;
-use crate::encoding;
 use crate::evidence::receipts::MAX_KIB;
-use crate::{input, os};
+use crate::os::{self, input};
+use crate::text::encoding;
 
 /// Loads the file's receipts into `cutter`, creating the file if it is missing. Adds a newline if the last line is
 /// incomplete. An unreadable file is left unchanged.

@@ -18,8 +18,9 @@ use crate::engine::Micros;
 use crate::evidence::Signer;
 use crate::history::rfc3339;
 use crate::identity::{Caller, Role, SigningKey, TokenRules};
+use crate::keyfile;
+use crate::os::{self, input};
 use crate::world::World;
-use crate::{input, keyfile, os};
 
 pub(super) const DATABASE: &str = "razz.db";
 pub(super) const DECK_KEY: &str = "deck.key";

@@ -13,8 +13,8 @@ use x509_cert::Certificate;
 use x509_cert::der::Decode;
 use zeroize::Zeroizing;
 
-use crate::input;
-use crate::trust::crypto_provider;
+use crate::network::trust::crypto_provider;
+use crate::os::input;
 
 /// The paths of the TLS files, all in PEM format.
 #[derive(Clone, Debug)]

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::path::Path;
 
-use crate::postgres_url::Parameters;
+use crate::network::postgres_url::Parameters;
 
 /// The default socket directories of Debian and of upstream Postgres.
 const SOCKET_FOLDERS: [&str; 2] = ["/var/run/postgresql", "/tmp"];

@@ -10,8 +10,8 @@ use super::address::Address;
 use super::login::Login;
 use super::tls::TlsSettings;
 use super::tunnel::Tunnel;
-use crate::postgres_url::Parameters;
-use crate::{input, os};
+use crate::network::postgres_url::Parameters;
+use crate::os::{self, input};
 
 const NEEDS_UNIX_SOCKET: &str = "on Windows, a Postgres connection supports only a host, a port, a role, a password \
     and sslmode. Unix sockets, certificate files, other TLS or login settings, keepalives and some characters in \

@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::tunnel::Stream;
 use super::{binding, saslprep};
-use crate::postgres_url::Parameters;
+use crate::network::postgres_url::Parameters;
 
 /// The authentication methods that `require_auth` accepts.
 const METHODS: [&str; 7] = ["none", "password", "md5", "scram-sha-256", "gss", "sspi", "oauth"];

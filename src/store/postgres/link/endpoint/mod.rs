@@ -19,8 +19,8 @@ use sqlx::{Connection as _, PgConnection};
 use tokio_rustls::rustls::{CertificateError, Error as TlsError};
 
 use super::options::{Workload, with_session_settings};
+use crate::network::postgres_url::Parameters;
 use crate::os;
-use crate::postgres_url::Parameters;
 use crate::store::StoreError;
 use crate::store::postgres::error::ConnectError;
 use crate::store::postgres::settings::PostgresSettings;

@@ -12,9 +12,9 @@ use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{ClientConfig, Error, InconsistentKeys, SupportedProtocolVersion};
 
 use super::address::Address;
-use crate::input;
-use crate::postgres_url::Parameters;
-use crate::trust::{self, Verifier, crypto_provider};
+use crate::network::postgres_url::Parameters;
+use crate::network::trust::{self, Verifier, crypto_provider};
+use crate::os::input;
 
 /// The CAs that are trusted to sign the server's certificate.
 #[derive(Clone)]

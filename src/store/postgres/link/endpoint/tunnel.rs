@@ -18,8 +18,8 @@ use tokio_rustls::TlsConnector;
 use super::address::Address;
 use super::login::Login;
 use super::tls::TlsSettings;
+use crate::network::postgres_url::Parameters;
 use crate::os::{self, LocalListener};
-use crate::postgres_url::Parameters;
 
 /// The `SSLRequest` message, which asks the server to start TLS.
 const SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];

@@ -11,7 +11,7 @@ use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tokio_rustls::rustls::RootCertStore;
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 
-use crate::input;
+use crate::os::input;
 
 pub(crate) use verifier::Verifier;
 

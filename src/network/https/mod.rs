@@ -19,7 +19,7 @@ use hyper_util::rt::TokioExecutor;
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
 use url::Url;
 
-use crate::trust::{SIGNATURE_ADVICE, Verifier, crypto_provider};
+use crate::network::trust::{SIGNATURE_ADVICE, Verifier, crypto_provider};
 pub(crate) use proxy::Proxy;
 
 /// The `User-Agent` header. Some firewalls reject requests that have none.

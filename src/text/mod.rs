@@ -3,6 +3,8 @@
 //! Ordinary text in any script is unchanged, and two different names never produce the same output.
 //! `docs/api/histories.md` explains how to reverse the escaping.
 
+pub(crate) mod encoding;
+
 use std::borrow::Cow;
 use std::fmt::Write;
 

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use crate::encoding::decode;
+use crate::text::encoding::decode;
 
 /// The size limit for keys, key sets, tokens and certificates, in KiB. A bundle of all public CAs is about 250 KiB.
 const MAX_KIB: usize = 4 * 1024;

@@ -10,8 +10,8 @@ use std::time::Duration;
 use percent_encoding::percent_decode_str;
 
 use super::UrlParts;
-use super::rules::Rule::{Ignored, NoEffect, Number, OneOf, Only, Text};
-use super::rules::{self, PARAMETERS, Rule};
+use super::rules::Rule::{self, Ignored, NoEffect, Number, OneOf, Only, Text};
+use super::rules::{self, PARAMETERS};
 use crate::os;
 
 /// The validated values of the supported connection parameters.
