@@ -99,7 +99,6 @@ pub mod reports {
 
 pub mod store {
     pub use crate::store::internal::*;
-    pub use crate::store::*;
 
     pub mod postgres {
         pub use crate::store::postgres::internal::*;

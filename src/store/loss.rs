@@ -12,10 +12,12 @@ use sqlx::postgres::PgRow;
 use sqlx::sqlite::SqliteRow;
 use sqlx::{AssertSqlSafe, Connection as _, FromRow, PgConnection, query_as};
 
-use super::StoreError;
+use super::interface::StoreError;
+use super::interface::staff::StaffRecord;
 use super::postgres::{self, PostgresSettings};
-use super::sqlite::{self, snapshot::Snapshot};
-use super::staff::{self, StaffRecord, StaffRow};
+use super::shared::staff::{self, StaffRow};
+use super::sqlite;
+use super::sqlite::snapshot::Snapshot;
 use crate::evidence::{Frontier, Head};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;

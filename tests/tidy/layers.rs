@@ -22,6 +22,11 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "exit", "files named output signals bytes console_server", "args progress", "admin audit lab office play serve",
         "Cli Command", "help", "parse shell",
     ]),
+    ("src/store", &["interface", "shared", "postgres sqlite", "loss"]),
+    ("src/store/interface", &[
+        "error state", "confirmations deck_keys hand_lists log reports stamps webhooks writable",
+        "catch_up commit link", "staff", "suspension tournaments", "audit", "lists wallet_lists", "parts", "store", "confirm months",
+    ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
         "catch_up deck_keys log reports row_audit staff stamps store tournaments wallet_lists webhooks",

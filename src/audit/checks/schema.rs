@@ -4,7 +4,7 @@
 use crate::audit::context::{Findings, Inputs, format_list};
 use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::store::StoreError;
-use crate::store::schema::SchemaComparison;
+use crate::store::audit::schema::SchemaComparison;
 
 /// How the description of every finding about the schema begins.
 const SCHEMA_DIFFERS: &str = "the schema is not as expected: ";

@@ -11,10 +11,10 @@ use tracing::Level;
 use tracing::subscriber::NoSubscriber;
 
 use crate::config::{DatabaseUrl, PostgresConfig, PostgresUrl};
+use crate::store::audit::schema::require_complete_schema;
 use crate::store::postgres::{
     Migrated, PostgresSettings, PostgresStore, UpgradeOutcome, upgrade_database_schema as upgrade_schema, url_warnings,
 };
-use crate::store::schema::require_complete_schema;
 use crate::store::sqlite::{SqliteStore, has_foreign_wal};
 use crate::store::{Store, StoreError};
 use crate::telemetry::write_to_stderr;

@@ -28,7 +28,7 @@ pub async fn verify_hand(page: &PageContext, hand: &pb::Hand) -> Verdict {
         return Verdict::Missing("a hand has evidence once it is over".to_owned());
     }
     match downloads::fetch_evidence(page, hand).await {
-        Ok(file) => verify_file(file, hand, page.console.verifier_keys()),
+        Ok(file) => verify_file(&file, hand, page.console.verifier_keys()),
         Err(problem) if matches!(&problem.reason[..], "RECORD_DAMAGED" | "LOG_FORKED") => {
             Verdict::Invalid(problem.message)
         }
@@ -36,7 +36,7 @@ pub async fn verify_hand(page: &PageContext, hand: &pb::Hand) -> Verdict {
     }
 }
 
-fn verify_file(file: String, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
+fn verify_file(file: &str, hand: &pb::Hand, keys: &[Verifier]) -> Verdict {
     let unreadable = || Verdict::Missing("this version of the console cannot read the evidence".to_owned());
     let Ok(AnyFile::Evidence(file)) = AnyFile::read(file.as_bytes()) else { return unreadable() };
 

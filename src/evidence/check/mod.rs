@@ -112,13 +112,13 @@ impl EvidenceFile {
 }
 
 /// Verifies an evidence file, and returns the first word of the verdict, or `UNREADABLE`. For tests and fuzzers.
-pub fn verdict_name(bytes: Vec<u8>, keys: &[Verifier]) -> &'static str {
+pub fn verdict_name(bytes: impl AsRef<[u8]>, keys: &[Verifier]) -> &'static str {
     verdict_with_warnings(bytes, keys).0
 }
 
 /// Like [`verdict_name`], but also returns the names of the warnings.
-pub fn verdict_with_warnings(bytes: Vec<u8>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
-    let Ok(AnyFile::Evidence(file)) = AnyFile::read(&bytes) else { return ("UNREADABLE", Vec::new()) };
+pub fn verdict_with_warnings(bytes: impl AsRef<[u8]>, keys: &[Verifier]) -> (&'static str, Vec<&'static str>) {
+    let Ok(AnyFile::Evidence(file)) = AnyFile::read(bytes.as_ref()) else { return ("UNREADABLE", Vec::new()) };
     match file.verify_hand(TrustedInputs { keys, ..TrustedInputs::default() }) {
         Err(failure) if failure.is_newer_format() => ("UNREADABLE", Vec::new()),
         Err(failure) => (failure.name(), Vec::new()),

@@ -16,7 +16,7 @@ use super::read::state::{decode_age, decode_position};
 use super::values::{to_i32, uuid};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::ChainedRecord;
-use crate::store::{CatchUp, Progress, StoreError, StoredHand};
+use crate::store::interface::{CatchUp, Progress, StoreError, StoredHand};
 use crate::telemetry::in_current_call;
 
 /// How long a batch keeps the next one waiting. The limit keeps a stalled connection from delaying every table.

@@ -11,8 +11,8 @@ use super::link::waits;
 use super::read::hand_lists::check_partitions_exist;
 use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
-use crate::store::months::ALL_HANDS;
-use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
+use crate::store::interface::months::ALL_HANDS;
+use crate::store::interface::{DeckKeys, SealedDeck, StoreError, StoredDeck};
 
 /// The hand's ID, table and number, the key ID, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);

@@ -2,7 +2,7 @@
 
 use sqlx::postgres::{PgDatabaseError, PgSeverity};
 
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// Advice for errors that suggest that the dealer is behind a connection pooler but is not configured for one.
 const POOLER_ADVICE: &str =

@@ -50,8 +50,8 @@ pub(crate) mod internal {
 
 use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::Micros;
-use crate::store::StoreError;
-use crate::store::staff::StaffQuery;
+use crate::store::interface::StoreError;
+use crate::store::interface::staff::StaffQuery;
 use crate::world::Stopwatch;
 use catch_up::ProgressQueue;
 use clock::Clock;

@@ -6,7 +6,7 @@ use super::error::Failure;
 use super::link::heartbeat::connect_to_primary;
 use super::link::options::with_result_settings;
 use super::settings::PostgresSettings;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// A role's own timeouts are lifted, because a query reads a whole table, and the session is idle while another
 /// database is read.

@@ -10,9 +10,10 @@ use super::write::suspension::LOCK_PLAYER;
 use super::write::transaction::insert_transfer_query;
 use super::{PostgresStore, values};
 use crate::engine::PlayerId;
-use crate::store::locks::Subject;
-use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
-use crate::store::{Epoch, NewTransfer, StoreError};
+use crate::store::interface::staff::{PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use crate::store::interface::{Epoch, NewTransfer, StoreError};
+use crate::store::shared::locks::Subject;
+use crate::store::shared::staff;
 
 /// A damaged timestamp, such as infinity, must not fail the statement. It is clamped to a value that is out of range.
 const STORED_AT_MICROS: &str = "(least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint";

@@ -6,24 +6,23 @@ use async_trait::async_trait;
 use sqlx::types::Uuid;
 use tokio::task::AbortHandle;
 
-use super::PostgresStore;
 use super::migrate::{check_schema_version, oldest_dealer_query};
 use super::read::scope::HandScope;
 use super::read::{audit, hand_lists, lists, state};
-use super::schema;
 use super::values::{decode_record, decode_tip, uuid};
+use super::{PostgresStore, schema};
 use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::record::{ChainedRecord, Micros, Tip};
-use crate::store::batch::validate_commit;
-use crate::store::hand_lists::group_by_hand;
-use crate::store::hand_search;
-use crate::store::months::MonthlyPartitions;
-use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison};
-use crate::store::{
+use crate::store::hand_lists::MonthlyPartitions;
+use crate::store::interface::audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
+use crate::store::interface::hand_lists::group_by_hand;
+use crate::store::interface::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
     ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
     SeenTable, Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
+use crate::store::shared::batch::validate_commit;
+use crate::store::shared::hand_search;
 
 /// How many months ahead partitions are created.
 const MONTHS_AHEAD: i32 = 1;

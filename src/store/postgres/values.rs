@@ -5,7 +5,7 @@ use sqlx::types::Uuid;
 use crate::engine::{Chips, PlayerId, Seat};
 use crate::ledger::{Seq, WalletKey};
 use crate::record::{ChainedRecord, Hash, Tip};
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// A record's sequence number, hash and bytes.
 pub(super) type RecordRow = (i32, Vec<u8>, Vec<u8>);

@@ -9,7 +9,7 @@ use super::read::lists::{TransferRow, clamp_time};
 use super::values::{decode_tip, decode_wallet_key, to_i32};
 use crate::engine::{Currencies, Micros, PlayerId};
 use crate::ledger::WalletKey;
-use crate::store::{
+use crate::store::interface::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
     WalletLists,
 };

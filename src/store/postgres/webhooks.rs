@@ -9,9 +9,10 @@ use sqlx::{FromRow, query_as};
 use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use crate::evidence::Head;
-use crate::store::StoreError;
-use crate::store::log::to_bigint;
-use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore, decode_webhook};
+use crate::store::interface::StoreError;
+use crate::store::interface::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
+use crate::store::shared::log::to_bigint;
+use crate::store::shared::webhooks::decode_webhook;
 
 /// Builds a query with the webhook's name bound to `$1` and the lease holder's ID bound to `$2`.
 fn query_with_lease_holder<T: for<'r> FromRow<'r, PgRow>>(holder: &LeaseHolder, sql: &'static str) -> TypedQuery<T> {

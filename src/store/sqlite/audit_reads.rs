@@ -10,7 +10,7 @@ use super::{SqliteStore, orphans};
 use crate::engine::{Chips, PlayerId, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::record::{ChainedRecord, Hash, Micros, Seq};
-use crate::store::{AuditReads, AuditedHand, Orphan, Row, StoreError, StoredRecord, StoredWallet, Total};
+use crate::store::interface::{AuditReads, AuditedHand, Orphan, Row, StoreError, StoredRecord, StoredWallet, Total};
 
 type RecordRow = (u64, Seq, Hash, Vec<u8>, Micros);
 type ResultRow = (u64, PlayerId, u8, Chips, Chips, Chips);

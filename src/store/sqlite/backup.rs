@@ -8,7 +8,7 @@ use sqlx::{query, query_as};
 use super::connection::Connection;
 use super::error::to_store_error;
 use super::file::{self, Schema};
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// A summary of a backup's contents.
 pub(crate) struct BackupSummary {

@@ -14,7 +14,7 @@ use super::read_only::{self, FileStats, PrivateCopy};
 use super::stamps::{is_backup, stamp_as_copy};
 use crate::os;
 use crate::record::Micros;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::telemetry::Wait;
 use crate::world::World;
 

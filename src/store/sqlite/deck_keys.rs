@@ -8,7 +8,7 @@ use sqlx::{FromRow, Row as _, query_as};
 
 use super::SqliteStore;
 use crate::ledger::HandId;
-use crate::store::{DeckKeys, SealedDeck, StoreError, StoredDeck};
+use crate::store::interface::{DeckKeys, SealedDeck, StoreError, StoredDeck};
 
 #[async_trait]
 impl DeckKeys for SqliteStore {

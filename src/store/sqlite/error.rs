@@ -1,6 +1,6 @@
 //! Converts SQLite errors to `StoreError`.
 
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// SQLite's result codes. A primary code is the low byte of the extended code.
 mod code {

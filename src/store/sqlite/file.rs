@@ -9,7 +9,8 @@ use sqlx::migrate::{MigrateError, Migrator};
 
 use super::error::to_store_error;
 use crate::os;
-use crate::store::{StoreError, migrations};
+use crate::store::interface::StoreError;
+use crate::store::shared::migrations;
 
 /// "Razz" in ASCII. The first migration writes it into the file's header.
 const APPLICATION_ID: i64 = 0x5261_7A7A;

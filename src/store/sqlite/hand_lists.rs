@@ -10,9 +10,9 @@ use super::SqliteStore;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::{ChainedRecord, Hash, Micros, Seq};
-use crate::store::hand_lists::group_by_hand;
-use crate::store::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
-use crate::store::{HandEnd, HandLists, HandQuery, HandWithRecords, StoreError};
+use crate::store::interface::hand_lists::group_by_hand;
+use crate::store::interface::{HandEnd, HandLists, HandQuery, HandWithRecords, StoreError};
+use crate::store::shared::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
 
 /// Encodes hand IDs as a JSON array, which is the only way to bind a list in SQLite.
 fn hand_ids_to_json(hands: &[HandId]) -> String {

@@ -9,8 +9,8 @@ use super::error::to_store_error;
 use super::types::to_integer;
 use crate::ledger::HandId;
 use crate::record::{ChainedRecord, Hash, Micros};
-use crate::store::batch::CommitResult;
-use crate::store::{Commit, Deal, End, StoreError};
+use crate::store::interface::{Commit, Deal, End, StoreError};
+use crate::store::shared::batch::CommitResult;
 
 /// Writes the commands whose preconditions hold. On error, the caller must roll back.
 pub(super) async fn write_hand_commits(

@@ -8,7 +8,7 @@ use sqlx::{AssertSqlSafe, Sqlite, query_as};
 use crate::engine::Chips;
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
-use crate::store::{ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransferScope};
+use crate::store::interface::{ListedTable, LobbyFilter, Row, StoredTransfer, TransferQuery, TransferScope};
 
 type Rows<T> = QueryAs<'static, Sqlite, T, SqliteArguments>;
 

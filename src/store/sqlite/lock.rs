@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use super::file;
 use crate::os;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// The number of attempts to acquire the lock. Retrying gives an exiting process a quarter of a second to release the
 /// lock.

@@ -11,9 +11,10 @@ use sqlx::types::Uuid;
 use super::SqliteStore;
 use super::audit_reads::CurrencyTotal;
 use crate::ledger::{HandId, TableId};
-use crate::store::log::{decode_leaves, to_bigint};
-use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, decode_known_leaves};
-use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
+use crate::store::interface::audit::log::{HandColumns, TableColumns};
+use crate::store::interface::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
+use crate::store::shared::log::{decode_leaves, to_bigint};
+use crate::store::shared::log_audit::{ENDS_FROM, decode_known_leaves};
 
 /// Selects leaves by key. The key expression must match that of the index `tlog_keys`.
 const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM ( \

@@ -44,11 +44,11 @@ use sqlx::sqlite::{SqliteArguments, SqliteRow};
 use sqlx::{FromRow, Sqlite, query_as};
 use tokio::sync::{Mutex, mpsc};
 
-use super::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
-use super::{
+use super::interface::{
     Commit, Epoch, ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row, SealedDeck,
     Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
+use super::shared::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
 use crate::ledger::{HandId, TableId, WalletKey};
 use crate::os::{self, TempFolder};
 use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};

@@ -5,7 +5,7 @@ use sqlx::query_as;
 
 use super::SqliteStore;
 use crate::ledger::{HandId, TableId};
-use crate::store::{Orphan, StoreError};
+use crate::store::interface::{Orphan, StoreError};
 
 /// Selects the last hand of the next chunk to search. A chunk has about 20,000 records, and other callers can use the
 /// connection between chunks.

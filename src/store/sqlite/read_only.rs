@@ -15,7 +15,7 @@ use sqlx::sqlite::SqliteConnectOptions;
 use super::file::{self, JOURNAL, SHM, WAL};
 use super::lock::has_writer;
 use crate::os::{self, TempFolder};
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// The size of the write-ahead log's header. A log of this size contains no commits.
 const WAL_HEADER_BYTES: u64 = 32;

@@ -8,7 +8,7 @@ use sqlx::{FromRow, Row as _};
 use crate::engine::{Chips, PerSeat, PlayerId, Seat, TableChips};
 use crate::ledger::{TableId, Transfer, TransferKind, WalletKey};
 use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
-use crate::store::{
+use crate::store::interface::{
     Epoch, LatestHand, ListedTable, Position, RequestKey, Row, SealedDeck, StoreError, StoredRecord, StoredTable,
     StoredTransfer, StoredWallet,
 };

@@ -9,7 +9,7 @@ use super::error::to_store_error;
 use super::file;
 use super::read_only::{self, FileStats, PrivateCopy};
 use crate::os;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 
 /// Large sorts spill to a file. The query starts the transaction, and makes SQLite open all of its files.
 const BEGIN: &str = "PRAGMA temp_store = FILE; BEGIN; SELECT count(*) FROM sqlite_schema";

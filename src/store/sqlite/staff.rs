@@ -9,9 +9,10 @@ use super::connection::begin_write;
 use super::error::{to_store_error, write_failure_cause};
 use super::{SqliteStore, tables};
 use crate::engine::PlayerId;
-use crate::store::staff::{self, PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
-use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, SuspensionVerdict};
-use crate::store::{Commit, Epoch, NewTransfer, StoreError};
+use crate::store::interface::staff::{PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
+use crate::store::interface::suspension::{SuspensionCheck, SuspensionVerdict};
+use crate::store::interface::{Commit, Epoch, NewTransfer, StoreError};
+use crate::store::shared::staff::{self, SELECT_SUSPENSION_STATE};
 
 const TIME_COLUMN: &str = "stored_at";
 

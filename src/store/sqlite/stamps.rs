@@ -8,8 +8,8 @@ use super::SqliteStore;
 use super::connection::begin_write;
 use super::error::to_store_error;
 use crate::record::Micros;
-use crate::store::StoreError;
-use crate::store::stamps::{Instance, StampStore, Stamps};
+use crate::store::interface::StoreError;
+use crate::store::interface::stamps::{Instance, StampStore, Stamps};
 use crate::world::Stopwatch;
 
 /// A dealer's file always has a write-ahead log, and the copy that `backup` writes never has one.

@@ -6,7 +6,7 @@ use super::error::to_store_error;
 use crate::engine::Seat;
 use crate::ledger::TableId;
 use crate::record::{Hash, Micros, Seq};
-use crate::store::{LatestHand, NewTransfer, StoreError, TableChange, encode_guests};
+use crate::store::interface::{LatestHand, NewTransfer, StoreError, TableChange, encode_guests};
 
 /// Writes a change to a table, and the transfer that belongs to it.
 pub(super) async fn write_table_change(

@@ -10,7 +10,7 @@ use sqlx::{query_as, raw_sql};
 use super::SqliteStore;
 use crate::ledger::HandId;
 use crate::record::{ChainedRecord, Hash, Seq};
-use crate::store::{Act, Commit, Epoch, LobbyFilter, Store, StoreError, Writable};
+use crate::store::interface::{Act, Commit, Epoch, LobbyFilter, Store, StoreError, Writable};
 
 const HAND: HandId = HandId([1; 16]);
 

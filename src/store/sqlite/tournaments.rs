@@ -6,11 +6,10 @@ use sqlx::{query, query_as};
 
 use super::SqliteStore;
 use crate::engine::{Micros, TournamentClock, TournamentKey};
-use crate::store::StoreError;
-use crate::store::staff::{StaffRecord, StaffRequest};
-use crate::store::tournaments::{
-    ClockChange, ClockStore, MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, StoredClock, build_clocks_query, decode_clocks,
-};
+use crate::store::interface::StoreError;
+use crate::store::interface::staff::{StaffRecord, StaffRequest};
+use crate::store::interface::tournaments::{ClockChange, ClockStore, StoredClock};
+use crate::store::shared::tournaments::{MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, build_clocks_query, decode_clocks};
 
 #[async_trait]
 impl ClockStore for SqliteStore {

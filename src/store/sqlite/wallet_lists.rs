@@ -9,7 +9,7 @@ use sqlx::{AssertSqlSafe, Sqlite, query_as};
 use super::SqliteStore;
 use crate::engine::{Currency, Micros};
 use crate::ledger::WalletKey;
-use crate::store::{
+use crate::store::interface::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
     WalletLists,
 };

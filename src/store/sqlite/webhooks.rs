@@ -7,9 +7,10 @@ use sqlx::query_as;
 
 use super::SqliteStore;
 use crate::evidence::Head;
-use crate::store::StoreError;
-use crate::store::log::to_bigint;
-use crate::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore, decode_webhook};
+use crate::store::interface::StoreError;
+use crate::store::interface::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
+use crate::store::shared::log::to_bigint;
+use crate::store::shared::webhooks::decode_webhook;
 
 #[async_trait]
 impl WebhookStore for SqliteStore {

@@ -8,8 +8,8 @@ use sqlx::SqliteConnection;
 use super::SqliteStore;
 use super::connection::begin_write;
 use super::error::to_store_error;
-use crate::store::writable::TRIAL_WRITE_BYTES;
-use crate::store::{StoreError, Writable};
+use crate::store::interface::writable::TRIAL_WRITE_BYTES;
+use crate::store::interface::{StoreError, Writable};
 
 #[async_trait]
 impl Writable for SqliteStore {

@@ -11,8 +11,8 @@ use super::connection::{Connection, begin_write};
 use super::error::{to_store_error, write_failure_cause};
 use super::{hands, staff, tables};
 use crate::record::Micros;
-use crate::store::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
-use crate::store::{Commit, StoreError};
+use crate::store::interface::{Commit, StoreError};
+use crate::store::shared::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
 use crate::telemetry::Batch;
 
 /// Writes queued commands in batches, until all senders have been dropped.

@@ -14,11 +14,11 @@ use razz_dealer::internal::store::reports::{
     Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Sums, TableRange, TransferSum,
     TransferSumQuery, WalletSum,
 };
-use razz_dealer::internal::store::tournaments::StoredClock;
+use razz_dealer::internal::store::tournaments::{ClockKey, StoredClock};
 use razz_dealer::internal::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
 use razz_dealer::internal::store::{
-    ClockKey, Instance, MissingKey, RepeatedLeaf, ReportAudit, Row, RowAudit, SchemaAudit, SchemaComparison,
-    StampStore, Stamps, StoreError, StoredHandRow, StoredSeat, StoredSum, SumId,
+    Instance, MissingKey, RepeatedLeaf, ReportAudit, Row, RowAudit, SchemaAudit, SchemaComparison, StampStore, Stamps,
+    StoreError, StoredHandRow, StoredSeat, StoredSum, SumId,
 };
 use razz_dealer::internal::world::Stopwatch;
 

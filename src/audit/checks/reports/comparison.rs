@@ -14,7 +14,7 @@ use crate::evidence::Head;
 use crate::reports::facts::Facts;
 use crate::reports::{VERSION, count};
 use crate::store::StoreError;
-use crate::store::reports::audit::{ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
+use crate::store::audit::reports::{ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
 use crate::store::reports::{Batch, Cursor, ReportStore, Sum};
 
 pub struct Comparison {

@@ -7,8 +7,8 @@ use std::hash::{Hash, Hasher};
 use crate::history::rfc3339;
 use crate::record::Micros;
 use crate::sha256::sha256;
+use crate::store::audit::reports::{StoredHand, StoredSeat, StoredSum};
 use crate::store::reports::Scope;
-use crate::store::reports::audit::{StoredHand, StoredSeat, StoredSum};
 
 const DAY: i64 = 86_400_000_000;
 

@@ -14,7 +14,7 @@ use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::evidence::Frontier;
 use crate::reports::count;
-use crate::store::reports::audit::ReportAudit;
+use crate::store::audit::reports::ReportAudit;
 use crate::store::reports::{Batch, ReportStore};
 use crate::store::{Parts, StoreError};
 use crate::tlog::{LogError, RecentTiles, Tiles, feed};

@@ -4,7 +4,7 @@
 //! statements of the dealer's own, and only those decide. So no caller can make a dealer unready, and a repaired dealer
 //! becomes ready without any call.
 
-use crate::store::LinkFault;
+use crate::store::interface::LinkFault;
 
 /// What a trial must show to work. Each variant includes the ones before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

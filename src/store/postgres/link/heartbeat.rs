@@ -16,10 +16,10 @@ use super::primary::{ConfirmedServer, Identity, UnusableServer};
 use super::servers::{BeatRequest, READ_ONLY_MESSAGE, RETRY_INTERVAL, Servers};
 use super::session::decide_disposal;
 use super::status_queries::{self, EmptyCommit, Rights, Status};
+use crate::store::interface::{LinkFault, StoreError};
 use crate::store::postgres::error::{ConnectError, ConnectErrorKind, Failure, connect_error};
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::SYNCHRONOUS_REFUSAL;
-use crate::store::{LinkFault, StoreError};
 use crate::world::{Stopwatch, World};
 
 const INTERVAL: Duration = Duration::from_secs(1);

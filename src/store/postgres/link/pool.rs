@@ -15,9 +15,8 @@ use super::options::{ReadMode, Workload, begin_sql, disconnect_check_sql};
 use super::readers::{Reader, ShareUse};
 use super::servers::{Deadline, Servers};
 use super::session::Session;
-use crate::store::StoreError;
-use crate::store::postgres::error::Failure;
-use crate::store::postgres::error::Refusal;
+use crate::store::interface::StoreError;
+use crate::store::postgres::error::{Failure, Refusal};
 use crate::store::postgres::warnings::capture_warning;
 use crate::telemetry::{Wait, in_current_call};
 

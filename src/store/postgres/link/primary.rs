@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::store::{Epoch, StoreError};
+use crate::store::interface::{Epoch, StoreError};
 
 /// Where a connection leads. A restarted server counts as a different one, because it may show commits that its standby
 /// does not have yet.

@@ -11,11 +11,11 @@ use sqlx::{AssertSqlSafe, FromRow, PgConnection, Row as _};
 use super::budget::WriteActivity;
 use super::options::begin_sql;
 use super::primary::Identity;
-use crate::store::Epoch;
+use crate::store::interface::Epoch;
+use crate::store::interface::writable::TRIAL_WRITE_BYTES;
 use crate::store::postgres::error::POOLER_MOVED;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::capture_warning;
-use crate::store::writable::TRIAL_WRITE_BYTES;
 use crate::world::Stopwatch;
 
 const PLAY_RIGHTS: &str = include_str!("sql/play_rights.sql");

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 use super::pool::Pool;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::world::Stopwatch;
 
 /// How long a command waits before it logs the reason for the wait.

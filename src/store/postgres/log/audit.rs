@@ -8,12 +8,13 @@ use sqlx::query_as;
 use sqlx::types::Uuid;
 
 use crate::ledger::{HandId, TableId};
-use crate::store::log::{decode_leaves, to_bigint};
-use crate::store::log_audit::{ENDS_FROM, HandColumns, TableColumns, decode_known_leaves};
+use crate::store::interface::audit::log::{HandColumns, TableColumns};
+use crate::store::interface::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
-use crate::store::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
+use crate::store::shared::log::{decode_leaves, to_bigint};
+use crate::store::shared::log_audit::{ENDS_FROM, decode_known_leaves};
 
 const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < \
                       $2 ORDER BY razz_leaf_key(leaf) LIMIT $3";

@@ -13,15 +13,15 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::error::{Failure, Refusal};
 use super::link::heartbeat::connect_to_primary;
-use super::link::options::ReadMode;
-use super::link::options::with_result_settings;
+use super::link::options::{ReadMode, with_result_settings};
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
 use super::schema::{compare_schema, row_security, table_names};
 use super::settings::PostgresSettings;
-use crate::store::schema::require_complete_schema;
-use crate::store::{StoreError, migrations};
+use crate::store::interface::StoreError;
+use crate::store::interface::audit::schema::require_complete_schema;
+use crate::store::shared::migrations;
 use repair::Repairs;
 use suitability::DatabaseFacts;
 

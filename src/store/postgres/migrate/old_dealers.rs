@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use sqlx::{Connection as _, Row as _};
 
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::heartbeat::connect_to_primary;
 use crate::store::postgres::settings::PostgresSettings;

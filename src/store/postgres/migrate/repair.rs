@@ -3,11 +3,11 @@
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::migration_error;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
+use crate::store::interface::audit::schema::{MissingKey, require_complete_schema};
 use crate::store::postgres::link::options::CATALOG_SETTINGS;
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::schema::keys::{find_missing_keys, indexes_query};
-use crate::store::schema::{MissingKey, require_complete_schema};
 
 /// The parts of a database that `migrate` had to repair.
 #[derive(Clone, Copy, Debug, Default)]

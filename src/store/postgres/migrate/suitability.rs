@@ -3,7 +3,8 @@
 use sqlx::PgConnection;
 
 use super::migration_error;
-use crate::store::{StoreError, migrations};
+use crate::store::interface::StoreError;
+use crate::store::shared::migrations;
 
 /// The oldest supported version of Postgres, as in `server_version_num`.
 const MIN_SERVER_VERSION: i64 = 150_000;

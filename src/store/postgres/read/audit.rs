@@ -5,12 +5,12 @@ use sqlx::types::Uuid;
 use super::row;
 use crate::ledger::{HandId, PlayerResult, Seq, TableId};
 use crate::record::Micros;
+use crate::store::interface::{
+    AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, TableColumns, Total,
+};
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
     decode_chips, decode_player, decode_record, decode_seat, decode_tip, decode_wallet_key, from_i32, to_i32, uuid,
-};
-use crate::store::{
-    AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, TableColumns, Total,
 };
 
 /// A table record's sequence number, hash, bytes, timestamp, actor and request ID.

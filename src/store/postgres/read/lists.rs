@@ -8,12 +8,12 @@ use super::state::decode_last_record;
 use crate::engine::Chips;
 use crate::ledger::{Seq, TableId, Transfer, TransferKind};
 use crate::record::Micros;
+use crate::store::interface::{
+    ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransferScope,
+};
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
     decode_chips, decode_record, decode_seat, decode_wallet_key, from_i32, to_i32, uuid,
-};
-use crate::store::{
-    ListedTable, LobbyFilter, RequestKey, Row, StoreError, StoredRecord, StoredTransfer, TransferQuery, TransferScope,
 };
 
 /// The start of the year 10000, in microseconds since 1970. Postgres rejects some later timestamps.

@@ -9,7 +9,7 @@ use sqlx::types::Uuid;
 
 use crate::ledger::HandId;
 use crate::record::Micros;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::store::postgres::link::pool::{DecodeRow, Pool, TypedQuery};
 use crate::store::postgres::values::uuid;
 

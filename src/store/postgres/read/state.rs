@@ -8,11 +8,11 @@ use super::row;
 use crate::engine::{PerSeat, TableChips};
 use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::record::{ChainedRecord, Hash, Tip};
+use crate::store::interface::{Epoch, LatestHand, OpenHand, Position, Row, SeenTable, StoreError, StoredTable};
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
     RecordRow, decode_chips, decode_hash, decode_player, decode_tip, from_i32, to_i32, uuid,
 };
-use crate::store::{Epoch, LatestHand, OpenHand, Position, Row, SeenTable, StoreError, StoredTable};
 
 row! {
     /// The columns of `sql/table.sql`.

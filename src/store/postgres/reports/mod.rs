@@ -16,12 +16,12 @@ use super::link::pool::TypedQuery;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
-use crate::store::StoreError;
-use crate::store::log::to_bigint;
-use crate::store::reports::{
+use crate::store::interface::StoreError;
+use crate::store::interface::reports::{
     Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
     TransferSumQuery, WalletSum, rows, saturating_i64,
 };
+use crate::store::shared::log::to_bigint;
 
 #[async_trait]
 impl ReportStore for PostgresStore {

@@ -6,9 +6,10 @@
 use std::sync::Arc;
 
 use super::{is_schema_newer, read_sorted};
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
+use crate::store::interface::audit::schema::SchemaComparison;
 use crate::store::postgres::link::pool::Pool;
-use crate::store::schema::{SchemaComparison, describe_unknown_declaration};
+use crate::store::shared::schema::describe_unknown_declaration;
 
 /// The declarations of each table, as `declarations.sql` prints them. Postgres 15 to 18 print the same text. A
 /// migration that adds a CHECK constraint, a partial index or an index of an expression must add it here.

@@ -4,8 +4,8 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
 use super::expected::{KEYS, Key, table_names};
+use crate::store::interface::audit::schema::MissingKey;
 use crate::store::postgres::link::pool::TypedQuery;
-use crate::store::schema::MissingKey;
 
 /// A row of `indexes.sql`.
 pub(in crate::store::postgres) struct RelationRow {

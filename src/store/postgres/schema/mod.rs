@@ -18,8 +18,10 @@ use sqlx::query_as;
 use super::error::Refusal;
 use super::link::options::ReadMode;
 use super::link::pool::{DecodeRow, Pool};
-use crate::store::schema::{MissingKey, SchemaComparison, describe_unknown_trigger, hash_definition};
-use crate::store::{StoreError, migrations};
+use crate::store::interface::StoreError;
+use crate::store::interface::audit::schema::{MissingKey, SchemaComparison};
+use crate::store::shared::migrations;
+use crate::store::shared::schema::{describe_unknown_trigger, hash_definition};
 pub(super) use expected::table_names;
 use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns};
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::expected::table_names;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::store::postgres::link::pool::Pool;
 
 /// Returns those of `tables` that are restricted, each with the role's quoted name. This takes no lock, and needs no

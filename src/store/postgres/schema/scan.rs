@@ -9,7 +9,7 @@ use std::sync::Arc;
 use sqlx::{AssertSqlSafe, query_as};
 
 use super::{read_sorted, table_names};
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::store::postgres::link::pool::Pool;
 
 /// How many pages of each partition one statement reads, so that a large room does not run into the timeout.

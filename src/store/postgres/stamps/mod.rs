@@ -7,8 +7,8 @@ use sqlx::{FromRow, Row as _, query, query_as};
 use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use crate::record::Micros;
-use crate::store::stamps::{Instance, StampStore, Stamps};
-use crate::store::{Epoch, StoreError};
+use crate::store::interface::stamps::{Instance, StampStore, Stamps};
+use crate::store::interface::{Epoch, StoreError};
 use crate::world::Stopwatch;
 
 macro_rules! with_instance {

@@ -12,12 +12,12 @@ use parking_lot::RwLock;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;
 
-use crate::store::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit_commit};
+use crate::store::interface::{Commit, Epoch, StoreError};
 use crate::store::postgres::link::condition::Need;
 use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::servers::Servers;
-use crate::store::{Commit, Epoch, StoreError};
+use crate::store::shared::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit_commit};
 use writer::WriterKind;
 
 struct Queues {

@@ -8,8 +8,8 @@ use sqlx::types::Uuid;
 use crate::engine::{PerSeat, Seat};
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::record::ChainedRecord;
+use crate::store::interface::{Act, Commit, Deal, End, Epoch};
 use crate::store::postgres::values::{to_i32, uuid};
-use crate::store::{Act, Commit, Deal, End, Epoch};
 
 /// The IDs of the hands whose commands a statement wrote.
 pub(super) type WrittenHands = BTreeSet<HandId>;

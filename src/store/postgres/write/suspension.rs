@@ -4,9 +4,9 @@
 
 use sqlx::{PgConnection, query, query_as};
 
-use crate::store::Commit;
-use crate::store::staff::ADD_PENDING;
-use crate::store::suspension::{SELECT_SUSPENSION_STATE, SuspensionCheck, SuspensionVerdict};
+use crate::store::interface::Commit;
+use crate::store::interface::suspension::{SuspensionCheck, SuspensionVerdict};
+use crate::store::shared::staff::{ADD_PENDING, SELECT_SUSPENSION_STATE};
 
 const LOCK_PLAYER_SHARED: &str = "SELECT pg_advisory_xact_lock_shared(hashtext('razz_player'), hashtext($1))";
 pub(crate) const LOCK_PLAYER: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_player'), hashtext($1))";

@@ -5,14 +5,14 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 
 use super::{statements, suspension};
 use crate::engine::PlayerId;
-use crate::store::batch::CommitResult;
-use crate::store::locks::Subject;
+use crate::store::interface::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::options::begin_sql;
 use crate::store::postgres::link::pool::{Pool, Statement};
 use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::postgres::warnings::capture_warning;
-use crate::store::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
+use crate::store::shared::batch::CommitResult;
+use crate::store::shared::locks::Subject;
 use crate::telemetry::{Batch, Step, Wait};
 
 /// The maximum number of attempts for a transaction that keeps losing races with other sessions.

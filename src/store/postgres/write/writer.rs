@@ -8,13 +8,13 @@ use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use tokio::sync::{Mutex, mpsc};
 
 use super::statements::{self, SkipReason, SkipReasons, WrittenHands};
-use crate::store::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
+use crate::store::interface::{Commit, Epoch, StoreError};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::options::begin_sql;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::capture_warning;
-use crate::store::{Commit, Epoch, StoreError};
+use crate::store::shared::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
 use crate::telemetry::Batch;
 
 /// How long a connection may be idle before it is pinged. The ping detects a broken connection early, so that the next

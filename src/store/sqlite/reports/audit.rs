@@ -4,8 +4,9 @@ use async_trait::async_trait;
 use sqlx::query_as;
 
 use super::SqliteStore;
-use crate::store::StoreError;
-use crate::store::reports::audit::{self, ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
+use crate::store::interface::StoreError;
+use crate::store::interface::audit::reports::{ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
+use crate::store::shared::report_audit as audit;
 
 #[async_trait]
 impl ReportAudit for SqliteStore {

@@ -15,8 +15,10 @@ use tokio::sync::Mutex;
 
 use super::SqliteStore;
 use super::error::to_store_error;
-use crate::store::schema::{MissingKey, SchemaAudit, SchemaComparison, describe_unknown_trigger, hash_definition};
-use crate::store::{StoreError, migrations};
+use crate::store::interface::StoreError;
+use crate::store::interface::audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
+use crate::store::shared::migrations;
+use crate::store::shared::schema::{describe_unknown_trigger, hash_definition};
 use partial_indexes::PartialIndex;
 
 /// Names are compared in lower case, because SQLite ignores their case.

@@ -4,8 +4,8 @@
 use sqlx::{AssertSqlSafe, query_as};
 
 use super::{Catalog, extract_predicate};
-use crate::store::StoreError;
-use crate::store::schema::describe_unknown_declaration;
+use crate::store::interface::StoreError;
+use crate::store::shared::schema::describe_unknown_declaration;
 use crate::store::sqlite::SqliteStore;
 
 /// Lists the table, the name and the definition of each partial index. The owner of the file can store several

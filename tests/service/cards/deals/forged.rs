@@ -55,7 +55,7 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
         let dealer = TestDealer::open(db, SealingKeys::new(sealing_key(1), [sealing_key(2)])).await;
         match dealer.dealer.hand(hand, &viewer(1)).await {
             Err(DealerError::DeckUnreadable { hand: 2, why, .. }) => {
-                assert!(why.contains(expected), "{expected}: {why}")
+                assert!(why.contains(expected), "{expected}: {why}");
             }
             other => panic!("{expected}: {other:?}"),
         }

@@ -21,7 +21,7 @@ use tokio_rustls::rustls::{CertificateError, Error as TlsError};
 use super::options::{Workload, with_session_settings};
 use crate::network::postgres_url::Parameters;
 use crate::os;
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::store::postgres::error::ConnectError;
 use crate::store::postgres::settings::PostgresSettings;
 use address::Address;

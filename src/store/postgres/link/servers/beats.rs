@@ -6,12 +6,12 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::{BeatRequest, READ_ONLY_MESSAGE, STALLED_MESSAGE, Servers};
+use crate::store::interface::{Epoch, LinkFault, StoreError};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::condition::{Fault, Observation};
 use crate::store::postgres::link::primary::{ConfirmedServer, Primary, ServerStatus, UnusableServer};
 use crate::store::postgres::link::status_queries::Status;
 use crate::store::postgres::warnings::SYNCHRONOUS_REFUSAL;
-use crate::store::{Epoch, LinkFault, StoreError};
 use crate::telemetry::{LineClass, Wait};
 
 /// Requests to the heartbeats.

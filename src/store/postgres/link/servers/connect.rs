@@ -7,7 +7,7 @@ use sqlx::AssertSqlSafe;
 use tokio::time::{sleep, timeout};
 
 use super::{BeatRequest, RETRY_INTERVAL, STALLED_MESSAGE, Servers};
-use crate::store::StoreError;
+use crate::store::interface::StoreError;
 use crate::store::postgres::error::{ConnectError, ConnectErrorKind, Failure};
 use crate::store::postgres::link::budget::SessionPermit;
 use crate::store::postgres::link::condition::{Need, Observation};

@@ -24,10 +24,10 @@ use super::endpoint::Endpoint;
 use super::primary::{ClusterState, Primary, ServerStatus};
 use super::readers::Readers;
 use super::session::{Session, decide_disposal};
+use crate::store::interface::{Epoch, Link, StoreError};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::settings::PostgresSettings;
 use crate::store::postgres::warnings::SYNCHRONOUS_REFUSAL;
-use crate::store::{Epoch, Link, StoreError};
 use crate::world::Stopwatch;
 
 /// The margin that the dealer adds to the server's own timeout. The margin runs out only if the connection is
