@@ -4,7 +4,8 @@
 //! Play can continue during an audit. The row of a table or wallet is a snapshot of its state. The audit replays the
 //! records up to that snapshot, and those records never change.
 //!
-//! The layers are, from the bottom: `data`, `context`, `checks`, `replay`, `run` and `entry`. Start reading at `run`.
+//! The layers are, from the bottom: `data`, `context`, `checks`, `replay`, `run`, and then `entry` and `state`. Start
+//! reading at `run`.
 
 mod checks;
 mod context;
@@ -12,18 +13,13 @@ mod data;
 mod entry;
 mod replay;
 mod run;
+pub(crate) mod state;
 
 pub(crate) use checks::books::replayed::ReplayedBooks;
-pub(crate) use checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 pub(crate) use checks::decks::seeds::SEED_DAYS;
-pub(crate) use checks::log::signature::FALSE_SIGNATURE;
-pub(crate) use checks::reports::REBUILD_REPORTS;
 pub(crate) use checks::schema::is_about_schema;
+pub(crate) use data::Coverage;
 pub use data::{AuditResult, AuditWarning, Finding, FindingLocation, Progress, WarningKind};
-pub(crate) use data::{
-    CHECKS_VERSION, ClosedBooks, Coverage, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion,
-    TableBaseline, WalletBaseline,
-};
 pub(crate) use entry::check_only_schema;
 pub use entry::{AuditWithWarnings, UnfinishedAudit, reconcile_with_warnings};
 pub(crate) use internal::*;

@@ -11,7 +11,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ("src/dealer", &[
         "turn", "error", "cancel", "limits", "state", "view", "Dealer", "watch", "command query", "jobs",
     ]),
-    ("src/audit", &["data", "context", "checks", "replay", "run", "entry"]),
+    ("src/audit", &["data", "context", "checks", "replay", "run", "entry state"]),
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
     ("src/console", &[

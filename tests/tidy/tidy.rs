@@ -55,7 +55,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
         "audit",
         &[
             "engine", "fairness", "ledger", "record", "replay", "store", "text", "evidence", "tlog", "history",
-            "reports", "sha256", "world",
+            "reports", "sha256", "world", "pb",
         ],
     ),
     (

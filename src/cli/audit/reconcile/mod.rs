@@ -2,12 +2,9 @@
 
 mod books;
 mod checkpoints;
-mod finding_hash;
 mod outcome;
-mod saved_findings;
 mod serious_warnings;
 mod service;
-mod state;
 mod state_file;
 mod unfinished;
 
@@ -21,10 +18,9 @@ use clap::{ArgMatches, FromArgMatches};
 use self::books::{BooksArgs, BooksFile};
 use self::checkpoints::Checkpoints;
 use self::outcome::CheckOutcome;
-use self::serious_warnings::ReportedWarnings;
 use self::service::check_via_service;
-use self::state::{CompletedRun, HouseIdentity, State};
 use self::state_file::StateFile;
+use crate::audit::state::{self, CompletedRun, HouseIdentity, ReportedWarnings, State};
 use crate::audit::{self, Extent, Progress, ReplayedBooks, Report, Scope};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::deck_check::DeckCheckArgs;
@@ -124,11 +120,11 @@ pub(in crate::cli) struct ReconcileArgs {
     /// With --state, acknowledge the finding with this ID. The finding is still listed and counted, but no longer fails
     /// a run unless its record changes again. Can be repeated. Findings about the signed log, a checkpoint or the
     /// reports cannot be acknowledged.
-    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = saved_findings::parse_id)]
+    #[arg(long, value_name = "ID", value_delimiter = ',', value_parser = state::parse_id)]
     #[arg(requires_all = ["state", "reason"], conflicts_with_all = ["connect", "table"])]
     acknowledge: Vec<String>,
     /// The reason for acknowledging the findings, which is saved in the state file.
-    #[arg(long, value_name = "TEXT", value_parser = saved_findings::parse_reason)]
+    #[arg(long, value_name = "TEXT", value_parser = state::parse_reason)]
     #[arg(requires = "acknowledge", conflicts_with_all = ["connect", "table"])]
     reason: Option<String>,
     #[command(flatten)]
@@ -330,14 +326,26 @@ async fn check_store(
     *outcome = CheckOutcome::from_report(&report);
     let baselines = result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
 
-    let run = CompletedRun { extent, scope, began_at, house, baselines };
-    state.findings.update_from_run(&run, outcome);
+    let run = CompletedRun {
+        extent,
+        scope,
+        began_at,
+        house,
+        findings: outcome.findings.clone(),
+        summary: outcome.summary,
+        baselines,
+    };
+    state.findings.update_from_run(&run);
     state.findings.compute_hashes(store).await.with_context(describe_database)?;
 
-    // `record_completed_run` writes the IDs of the findings into `outcome`, which is printed even after an error. So a
-    // failed `--acknowledge` returns only after that call, but before the file is saved.
+    // `outcome` is printed even after an error, and needs the IDs of the findings. So a failed `--acknowledge` returns
+    // only after they are listed, but before the file is saved.
     let acknowledge_result = state.findings.acknowledge(&acknowledge, &reason, &run);
-    state.record_completed_run(run, outcome);
+    let has_lost_reports = state.has_lost_reports(&run);
+    let (listed, earlier) = state.record_completed_run(run);
+    outcome.summary.finding_count = i64::try_from(listed.failing.len()).unwrap_or(i64::MAX);
+    (outcome.findings, outcome.acknowledged, outcome.ids) = (listed.failing, listed.acknowledged, listed.ids);
+    outcome.earlier = Some(earlier);
     acknowledge_result.with_context(|| format!("{} is unchanged", file.name))?;
 
     // Findings decide the exit code, so their run does not count as a report of its warnings.
@@ -347,5 +355,5 @@ async fn check_store(
     }
 
     file.save(&state)?;
-    Ok(state.has_lost_reports(extent, outcome))
+    Ok(has_lost_reports)
 }

@@ -8,14 +8,15 @@ use tracing::Level;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::saved_findings::{MAX_FINDINGS, is_about_lost_decks, is_about_unchecked_decks};
-use super::serious_warnings::{ReportedWarnings, SeriousWarnings};
+use super::serious_warnings::{SeriousWarnings, warning_code_name};
+use crate::audit::state::{
+    Acknowledged, EarlierRuns, MAX_FINDINGS, ReportedWarnings, is_about_lost_decks, is_about_unchecked_decks,
+};
 use crate::audit::{Extent, Report, SEED_DAYS, is_about_schema};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
-use crate::record::Micros;
 use crate::telemetry::mark_for_stdout;
 use crate::text::{escape_for_terminal, escape_json};
 use crate::{grpc, pb};
@@ -49,40 +50,6 @@ pub(super) struct CheckOutcome {
     pub acknowledged: Vec<Acknowledged>,
     /// The IDs for `--acknowledge`, keyed by the text of the finding.
     pub ids: BTreeMap<String, String>,
-}
-
-pub(super) struct Acknowledged {
-    pub finding: pb::Finding,
-    /// When the finding was acknowledged, in RFC 3339 format.
-    pub time: String,
-    pub reason: String,
-}
-
-/// A summary of the earlier runs that used the same state file.
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub(super) struct EarlierRuns {
-    /// Whether the current run is full or incremental.
-    pub extent: Extent,
-    /// Whether the current run is the first.
-    pub is_first: bool,
-    /// Whether the log's hashes passed their check, which proves that the log extends the one that earlier runs saw.
-    pub has_only_grown: bool,
-    pub last_full_check: String,
-    pub leaves: u64,
-    pub hands: u64,
-    pub unopened_decks: u64,
-    /// Whether earlier runs have checked unsigned values without saving their hashes, as older versions did.
-    pub lacks_pins: bool,
-    /// The time up to which the books were closed before the current run.
-    pub closed_before: Option<Micros>,
-    /// The time up to which the books are closed now.
-    pub closed_until: Option<Micros>,
-    pub staff_records: usize,
-    /// The number of staff records that no earlier run has seen.
-    pub new_staff_records: usize,
-    /// The number of findings carried over from earlier runs.
-    pub findings: usize,
-    pub has_dropped_findings: bool,
 }
 
 impl EarlierRuns {
@@ -164,12 +131,6 @@ fn finding_json(finding: &pb::Finding, ids: &BTreeMap<String, String>) -> serde_
     object
 }
 
-/// Returns the name of a warning's code in JSON. A newer service can send a code that this program does not know.
-pub(super) fn warning_code_name(code: i32) -> String {
-    let name = pb::WarningCode::try_from(code).map_or("UNKNOWN", |code| code.as_str_name());
-    name.trim_start_matches("WARNING_CODE_").to_lowercase()
-}
-
 impl CheckOutcome {
     pub fn from_report(report: &Report) -> CheckOutcome {
         let findings = grpc::audit_findings(report);
@@ -191,7 +152,8 @@ impl CheckOutcome {
 
     pub fn select_serious_warnings(&mut self, args: &ReconcileArgs, reported: &ReportedWarnings) {
         if args.fail_on_warnings {
-            self.serious_warnings = SeriousWarnings::select(self, reported);
+            let listed = self.warning_codes.iter().zip(&self.warnings);
+            self.serious_warnings = SeriousWarnings::select(listed, &self.warning_counts, reported);
         }
     }
 

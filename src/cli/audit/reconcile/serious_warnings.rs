@@ -1,13 +1,11 @@
 //! Selects the warnings that need a person, for `--fail-on-warnings`.
 
-use std::collections::BTreeSet;
-
 use sha2::{Digest, Sha256};
 
-use super::outcome::{CheckOutcome, warning_code_name};
+use crate::audit::state::ReportedWarnings;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
-use crate::pb::WarningCode;
+use crate::pb::{WarningCode, WarningCount};
 
 /// Exit code: there are no findings, but a warning needs a person.
 const SERIOUS_WARNING: u8 = 4;
@@ -31,9 +29,6 @@ const ABOUT_GAPS: [WarningCode; 5] = [
     WarningCode::CheckpointKeyUnknown,
 ];
 
-/// The hashes of the warnings about records that earlier runs have reported.
-pub(super) type ReportedWarnings = BTreeSet<String>;
-
 /// The warnings of one run that need a person, and have not been reported yet.
 #[derive(Default)]
 pub(super) struct SeriousWarnings {
@@ -43,11 +38,15 @@ pub(super) struct SeriousWarnings {
 }
 
 impl SeriousWarnings {
-    pub fn select(outcome: &CheckOutcome, reported: &ReportedWarnings) -> SeriousWarnings {
+    /// Selects from the listed warnings, each with its code, and from the counts of all warnings.
+    pub fn select<'a>(
+        listed: impl Iterator<Item = (&'a i32, &'a String)>,
+        counts: &[WarningCount],
+        reported: &ReportedWarnings,
+    ) -> SeriousWarnings {
         let is_among = |codes: &[WarningCode], code: i32| codes.iter().any(|known| i32::from(*known) == code);
-        let listed = outcome.warning_codes.iter().zip(&outcome.warnings);
         let new = listed.filter(|(code, text)| is_among(&ABOUT_RECORDS, **code) && !reported.contains(&hash(text)));
-        let gaps = outcome.warning_counts.iter().filter(|entry| entry.count > 0 && is_among(&ABOUT_GAPS, entry.code));
+        let gaps = counts.iter().filter(|entry| entry.count > 0 && is_among(&ABOUT_GAPS, entry.code));
 
         SeriousWarnings {
             about_records: new.map(|(_, text)| text.clone()).collect(),
@@ -72,4 +71,10 @@ impl SeriousWarnings {
 
 fn hash(text: &str) -> String {
     hex::encode(&Sha256::digest(text)[..16])
+}
+
+/// Returns the name of a warning's code in JSON. A newer service can send a code that this program does not know.
+pub(super) fn warning_code_name(code: i32) -> String {
+    let name = WarningCode::try_from(code).map_or("UNKNOWN", |code| code.as_str_name());
+    name.trim_start_matches("WARNING_CODE_").to_lowercase()
 }

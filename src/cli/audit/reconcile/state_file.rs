@@ -1,66 +1,21 @@
-//! Reads and writes the file of `--state`. It consists of JSON lines: the first is a header, and the last is a
-//! checksum.
+//! Locks, reads and replaces the file of `--state`.
 
-use std::collections::BTreeMap;
 use std::fs::{File, TryLockError};
-use std::io::{ErrorKind, Read};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::str::Lines;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, ensure};
-use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
-use uuid::Uuid;
+use anyhow::{Context, ensure};
+use sha2::Digest;
 
-use super::saved_findings::SavedFinding;
-use super::serious_warnings::ReportedWarnings;
-use super::state::{HouseIdentity, State};
-use crate::audit::{
-    CHECKS_VERSION, ClosedBooks, Extent, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion,
-    TableBaseline, WalletBaseline,
-};
+use crate::audit::Extent;
+use crate::audit::state::{self, State};
 use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
-use crate::evidence::{Frontier, TreeHash};
-use crate::ledger::{TableId, WalletKey};
-use crate::text::{encoding, escape_for_terminal};
+use crate::text::escape_for_terminal;
 
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(200);
-
-/// A line of the state file. Only the formats of `Table` and `Wallet` may change between versions, because `--full`
-/// must be able to read all other lines, whichever version wrote them.
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Line {
-    RazzAuditState {
-        checks: u32,
-        house: HouseIdentity,
-        last_full_check: String,
-        #[serde(default)]
-        has_compared_reports: bool,
-        #[serde(default)]
-        has_checked_schema: bool,
-        #[serde(default, skip_serializing_if = "ReportedWarnings::is_empty")]
-        reported_warnings: ReportedWarnings,
-        leaves: u64,
-        subtrees: Vec<String>,
-        /// By table ID. This is in the header because versions up to 0.4.0 ignore an unknown field, but reject an
-        /// unknown line.
-        decks: Option<BTreeMap<String, OpenedDecks>>,
-    },
-    Finding(SavedFinding),
-    Table(String, Box<TableBaseline>),
-    Wallet(String, WalletBaseline),
-    Staff(u64, Vec<StaffRecordVersion>),
-    ClosedBooks(ClosedBooks),
-    SignedSize(u64),
-    TransferTimes(String, Segments),
-    EndNumbers(String, Segments),
-    CreationTime(String, i64),
-    Sha256(String),
-}
 
 /// A state file, locked against concurrent runs.
 pub(super) struct StateFile {
@@ -99,7 +54,7 @@ impl StateFile {
             let state = match File::open(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
                 Err(error) => return Err(error.into()),
-                Ok(file) => Some(decode(&read_text(file)?, extent)?),
+                Ok(file) => Some(state::read(file, extent)?),
             };
             ensure!(state.is_some() || extent == Extent::Full, MISSING_FILE_ERROR);
             anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
@@ -108,7 +63,7 @@ impl StateFile {
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
-        let saved = files::replace_privately(&self.path, encode(state)?.as_bytes());
+        let saved = files::replace_privately(&self.path, state::encode(state)?.as_bytes());
         saved.with_context(|| format!("{} cannot be saved", self.name))
     }
 }
@@ -130,161 +85,4 @@ async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
             }
         }
     }
-}
-
-/// A state file grows with its room, and so has no size limit. Any other file is rejected by its first bytes.
-fn read_text(mut file: File) -> anyhow::Result<String> {
-    const START_BYTES: u64 = 128;
-
-    let mut bytes = Vec::new();
-    (&file).take(START_BYTES).read_to_end(&mut bytes)?;
-    ensure!(encoding::decode(&bytes).text.trim_start().starts_with(r#"{"razz_audit_state""#), damaged_file_error());
-
-    file.read_to_end(&mut bytes)?;
-    encoding::decode(&bytes).strict().map_err(|_| damaged_file_error())
-}
-
-fn encode(
-    State { house, last_full_check, has_compared_reports, baselines, findings, reported_warnings }: &State,
-) -> serde_json::Result<String> {
-    let header = Line::RazzAuditState {
-        checks: CHECKS_VERSION,
-        house: house.clone(),
-        last_full_check: last_full_check.clone(),
-        has_compared_reports: *has_compared_reports,
-        has_checked_schema: baselines.has_checked_schema,
-        reported_warnings: reported_warnings.clone(),
-        leaves: baselines.log.size(),
-        subtrees: baselines.log.subtrees().iter().map(ToString::to_string).collect(),
-        decks: Some(baselines.opened_decks.iter().map(|(id, decks)| (id.to_string(), decks.clone())).collect()),
-    };
-    let findings = findings.0.iter().cloned().map(Line::Finding);
-    let tables = baselines.tables.iter().map(|(id, baseline)| Line::Table(id.to_string(), Box::new(*baseline)));
-    let wallets = baselines.wallets.iter().map(|(key, baseline)| Line::Wallet(key.as_str().to_owned(), *baseline));
-    let staff = baselines.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
-
-    let books = [Line::ClosedBooks(baselines.closed_books.clone())];
-    let rest =
-        staff.chain(books).chain(baselines.signed_size.map(Line::SignedSize)).chain(encode_pins(&baselines.pins));
-
-    let mut text = String::new();
-    for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(rest) {
-        text.extend([&serde_json::to_string(&line)?, "\n"]);
-    }
-
-    let last = serde_json::to_string(&Line::Sha256(checksum(text.lines())))?;
-    Ok(text + &last + "\n")
-}
-
-fn encode_pins(Pins { transfer_times, end_numbers, creation_times }: &Pins) -> impl Iterator<Item = Line> {
-    let transfers = transfer_times.iter().map(|(key, pin)| Line::TransferTimes(key.as_str().to_owned(), pin.clone()));
-    let ends = end_numbers.iter().map(|(id, pin)| Line::EndNumbers(id.to_string(), pin.clone()));
-    transfers.chain(ends).chain(creation_times.iter().map(|(id, time)| Line::CreationTime(id.to_string(), *time)))
-}
-
-fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
-    let mut lines = verify_and_strip_checksum(text)?;
-    let Some(Line::RazzAuditState {
-        checks,
-        house,
-        last_full_check,
-        has_compared_reports,
-        has_checked_schema,
-        reported_warnings,
-        leaves,
-        subtrees,
-        decks,
-    }) = lines.next().and_then(parse_line)
-    else {
-        return Err(damaged_file_error());
-    };
-
-    let is_compatible = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
-    ensure!(
-        is_compatible || extent == Extent::Full,
-        "the file cannot be used for an incremental check, because it was written by version {checks} of the checks \
-         and this program has version {CHECKS_VERSION}: add --full"
-    );
-
-    let mut state = State { house, last_full_check, has_compared_reports, reported_warnings, ..State::default() };
-    state.baselines.has_checked_schema = has_checked_schema;
-    state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
-
-    let table = |id: &str| parse_table_id(id).ok_or_else(damaged_file_error);
-    let wallet = |key: &str| WalletKey::parse(key).ok_or_else(damaged_file_error);
-    let baselines = &mut state.baselines;
-    for line in lines.map(parse_line) {
-        match line {
-            Some(Line::Finding(finding)) => state.findings.0.push(finding),
-            Some(Line::Staff(number, versions)) => _ = baselines.staff.insert(number, versions),
-            Some(Line::ClosedBooks(books)) => baselines.closed_books = books,
-            Some(Line::SignedSize(size)) => baselines.signed_size = Some(size),
-            Some(Line::TransferTimes(key, pin)) => _ = baselines.pins.transfer_times.insert(wallet(&key)?, pin),
-            Some(Line::EndNumbers(id, pin)) => _ = baselines.pins.end_numbers.insert(table(&id)?, pin),
-            Some(Line::CreationTime(id, time)) => _ = baselines.pins.creation_times.insert(table(&id)?, time),
-            // Table and wallet lines can differ between versions, and a full check works without them.
-            _ if !is_compatible => {}
-            Some(Line::Table(id, baseline)) => _ = baselines.tables.insert(table(&id)?, *baseline),
-            Some(Line::Wallet(key, baseline)) => _ = baselines.wallets.insert(wallet(&key)?, baseline),
-            _ => return Err(damaged_file_error()),
-        }
-    }
-
-    state.baselines.opened_decks =
-        decode_opened_decks(decks, &state.baselines.tables).ok_or_else(damaged_file_error)?;
-
-    if checks == 1 {
-        state.findings.upgrade_from_version_1();
-    }
-    Ok(state)
-}
-
-/// Verifies the checksum in the last line, and returns the other lines.
-fn verify_and_strip_checksum(text: &str) -> anyhow::Result<Lines<'_>> {
-    let mut lines = text.trim().lines();
-    match lines.next_back().and_then(parse_line) {
-        Some(Line::Sha256(sum)) if sum == checksum(lines.clone()) => Ok(lines),
-        _ => Err(damaged_file_error()),
-    }
-}
-
-fn parse_line(line: &str) -> Option<Line> {
-    serde_json::from_str(line).ok()
-}
-
-fn decode_frontier(leaves: u64, subtrees: &[String]) -> Option<Frontier> {
-    let hashes: Vec<TreeHash> = subtrees.iter().map(|text| TreeHash::from_base64(text)).collect::<Option<_>>()?;
-    // A Merkle tree's frontier has one subtree for each set bit in its number of leaves.
-    (hashes.len() == leaves.count_ones() as usize).then(|| Frontier::new(leaves, hashes))
-}
-
-/// Returns `None` if a table ID is invalid.
-fn decode_opened_decks(
-    in_header: Option<BTreeMap<String, OpenedDecks>>,
-    tables: &BTreeMap<TableId, TableBaseline>,
-) -> Option<BTreeMap<TableId, OpenedDecks>> {
-    let Some(in_header) = in_header else {
-        // Files up to version 0.4.0 have only a count of the opened decks.
-        let from_counts = tables.iter().filter_map(|(id, baseline)| {
-            Some((*id, OpenedDecks::from_count(baseline.hand.number, baseline.opened_decks)?))
-        });
-        return Some(from_counts.collect());
-    };
-    in_header.into_iter().map(|(id, decks)| Some((parse_table_id(&id)?, decks))).collect()
-}
-
-fn damaged_file_error() -> anyhow::Error {
-    anyhow!(
-        "the file is truncated, modified, or not a state file. Restore an intact copy, or move the file away and \
-         run with --full"
-    )
-}
-
-fn parse_table_id(text: &str) -> Option<TableId> {
-    Uuid::parse_str(text).ok().map(|id| TableId(id.into_bytes()))
-}
-
-/// Computes a checksum of the lines without their line endings, which may be converted when the file is copied.
-fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {
-    hex::encode(lines.fold(Sha256::new(), |sum, line| sum.chain_update(line).chain_update("\n")).finalize())
 }

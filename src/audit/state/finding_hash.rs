@@ -2,8 +2,8 @@
 //! and values, and the records at that location. State files store these hashes, so the encoding must not change.
 
 use sha2::{Digest, Sha256};
+use uuid::Uuid;
 
-use crate::cli::args::parse_table;
 use crate::engine::Currency;
 use crate::engine::PlayerId;
 use crate::ledger::{PlayerResult, TableId, WalletKey};
@@ -13,10 +13,7 @@ use crate::replay::PlayedHand;
 use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransferScope};
 
 /// Returns the hex hash of a finding and its currently stored records, or `None` if those records are corrupt.
-pub(super) async fn compute_finding_hash(
-    store: &dyn Store,
-    finding: &pb::Finding,
-) -> Result<Option<String>, StoreError> {
+pub async fn compute_finding_hash(store: &dyn Store, finding: &pb::Finding) -> Result<Option<String>, StoreError> {
     let mut hasher = FindingHasher { store, hash: Sha256::new() };
     hasher.add_bytes(&finding.text);
     match hasher.add_referenced_records(finding).await {
@@ -35,7 +32,7 @@ impl FindingHasher<'_> {
         let before = u64::from(finding.seq.unsigned_abs()).checked_sub(1).map(Seq);
         let wallet = PlayerId::new(&finding.player_id).zip(Currency::new(&finding.currency));
 
-        match (parse_table(&finding.table_id), wallet, before) {
+        match (Uuid::try_parse(&finding.table_id).map(|id| TableId(id.into_bytes())), wallet, before) {
             (Ok(table), ..) if !finding.hand_id.is_empty() => self.add_hand(table, finding).await,
             (Ok(table), _, Some(before)) => {
                 for record in self.store.table_records(table, before, 1).await? {

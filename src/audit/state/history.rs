@@ -1,19 +1,21 @@
 //! The state that `--state` carries between runs: how far the audit got, and the findings that no full check has
 //! cleared.
 
-use anyhow::ensure;
-use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
-use super::outcome::{CheckOutcome, EarlierRuns};
-use super::saved_findings::SavedFindings;
-use super::serious_warnings::ReportedWarnings;
-use crate::audit::{Baselines, Extent, Scope};
-use crate::evidence::{Checkpoint, TreeHash};
+use anyhow::ensure;
+
+use super::run::{CompletedRun, HouseIdentity};
+use super::saved_findings::{ListedFindings, SavedFindings};
+use crate::audit::context::Extent;
+use crate::audit::data::Baselines;
 use crate::record::Micros;
-use crate::store::{Store, StoreError};
+
+/// The hashes of the warnings about records that earlier runs have reported.
+pub type ReportedWarnings = BTreeSet<String>;
 
 #[derive(Default)]
-pub(super) struct State {
+pub struct State {
     pub house: HouseIdentity,
     /// When the last full check started, in RFC 3339 format. Empty if there has been none.
     pub last_full_check: String,
@@ -24,36 +26,31 @@ pub(super) struct State {
     pub reported_warnings: ReportedWarnings,
 }
 
-/// Identifies the house that a state file belongs to. One matching field is enough, because a new key can change the
-/// log's name, and tampering can change the log's first leaf.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct HouseIdentity {
-    origin: Option<String>,
-    first_leaf: Option<String>,
-}
-
-/// A completed run of `reconcile`.
-pub(super) struct CompletedRun<'a> {
+/// A summary of the earlier runs that used the same state file.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
+pub struct EarlierRuns {
+    /// Whether the current run is full or incremental.
     pub extent: Extent,
-    pub scope: &'a Scope,
-    /// When the run started, in RFC 3339 format.
-    pub began_at: String,
-    pub house: HouseIdentity,
-    pub baselines: Option<Baselines>,
-}
-
-impl HouseIdentity {
-    pub async fn read(store: &dyn Store) -> Result<HouseIdentity, StoreError> {
-        let log = store.parts().log;
-        let note = match log.read_log_state().await {
-            // Ignore the corruption here, because the audit reports it as a finding.
-            Err(StoreError::Corrupt(_)) => None,
-            state => state?.checkpoint,
-        };
-        let origin = note.and_then(|note| Some(note.parse::<Checkpoint>().ok()?.origin().to_owned()));
-        let first_leaf = log.leaves(0..1).await?.first().map(|leaf| TreeHash::of_leaf(&leaf.bytes).to_string());
-        Ok(HouseIdentity { origin, first_leaf })
-    }
+    /// Whether the current run is the first.
+    pub is_first: bool,
+    /// Whether the log's hashes passed their check, which proves that the log extends the one that earlier runs saw.
+    pub has_only_grown: bool,
+    pub last_full_check: String,
+    pub leaves: u64,
+    pub hands: u64,
+    pub unopened_decks: u64,
+    /// Whether earlier runs have checked unsigned values without saving their hashes, as older versions did.
+    pub lacks_pins: bool,
+    /// The time up to which the books were closed before the current run.
+    pub closed_before: Option<Micros>,
+    /// The time up to which the books are closed now.
+    pub closed_until: Option<Micros>,
+    pub staff_records: usize,
+    /// The number of staff records that no earlier run has seen.
+    pub new_staff_records: usize,
+    /// The number of findings carried over from earlier runs.
+    pub findings: usize,
+    pub has_dropped_findings: bool,
 }
 
 impl State {
@@ -70,19 +67,19 @@ impl State {
 
     /// Whether this full check skipped the reports although an earlier check compared them. This must fail the run:
     /// with only a warning, the house could disable the comparison by revoking a grant, and the job would still pass.
-    pub fn has_lost_reports(&self, extent: Extent, outcome: &CheckOutcome) -> bool {
-        self.has_compared_reports && extent == Extent::Full && !were_reports_compared(outcome)
+    pub fn has_lost_reports(&self, run: &CompletedRun<'_>) -> bool {
+        self.has_compared_reports && run.extent == Extent::Full && !run.has_compared_reports()
     }
 
-    /// Stores the resume points of `run`, and adds the results of earlier runs to `outcome`. Update `findings` before
-    /// this call.
-    pub fn record_completed_run(&mut self, run: CompletedRun<'_>, outcome: &mut CheckOutcome) {
-        let carried_over = self.findings.apply_to(outcome);
+    /// Stores the resume points of `run`, and returns its findings together with those of earlier runs. Update
+    /// `findings` before this call.
+    pub fn record_completed_run(&mut self, run: CompletedRun<'_>) -> (ListedFindings, EarlierRuns) {
+        let (listed, carried_over) = self.findings.list_with(&run.findings);
+        self.has_compared_reports |= run.has_compared_reports();
         let CompletedRun { extent, began_at, house, baselines: new_baselines, .. } = run;
         // A run has no new resume points if there is a finding about the log's hashes.
         let has_only_grown = new_baselines.is_some();
 
-        self.has_compared_reports |= were_reports_compared(outcome);
         let is_first = self.last_full_check.is_empty();
         if extent == Extent::Full {
             self.last_full_check = began_at;
@@ -90,7 +87,7 @@ impl State {
 
         let staff_records = self.baselines.staff.len();
         let new_staff_records = new_baselines.as_ref().map_or(0, |new| new.staff.len().saturating_sub(staff_records));
-        outcome.earlier = Some(EarlierRuns {
+        let earlier = EarlierRuns {
             extent,
             is_first,
             has_only_grown,
@@ -105,7 +102,7 @@ impl State {
             new_staff_records,
             findings: carried_over,
             has_dropped_findings: self.findings.has_dropped_findings(),
-        });
+        };
 
         // Without new resume points, keep the old ones, so that a bad log never becomes the baseline for later checks.
         if let Some(new_baselines) = new_baselines {
@@ -115,9 +112,6 @@ impl State {
             // A bad log must not replace the house's identity either, but the first run has none to keep.
             self.house = house;
         }
+        (listed, earlier)
     }
-}
-
-fn were_reports_compared(outcome: &CheckOutcome) -> bool {
-    outcome.summary.coverage.is_some_and(|coverage| coverage.report_leaf_count.is_some())
 }

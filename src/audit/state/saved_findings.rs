@@ -7,15 +7,17 @@ use anyhow::{Context, bail, ensure};
 use serde::{Deserialize, Serialize};
 
 use super::finding_hash;
-use super::outcome::{Acknowledged, CheckOutcome};
-use super::state::CompletedRun;
-use crate::audit::{Extent, FALSE_SIGNATURE, LOST_DECKS, REBUILD_REPORTS, Scope, UNCHECKED_DECKS};
+use super::run::CompletedRun;
+use crate::audit::checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
+use crate::audit::checks::log::signature::FALSE_SIGNATURE;
+use crate::audit::checks::reports::REBUILD_REPORTS;
+use crate::audit::context::{Extent, Scope};
 use crate::pb::{self, FindingType};
 use crate::store::{Store, StoreError};
 
 /// The maximum number of unacknowledged findings to save. This bounds the file's size, since losing a month of records
 /// causes one finding for each hand.
-pub(super) const MAX_FINDINGS: usize = 1_000;
+pub const MAX_FINDINGS: usize = 1_000;
 
 /// The text of a placeholder that stands for all findings beyond the limit. It keeps a run from passing just because
 /// all saved findings were acknowledged.
@@ -26,10 +28,10 @@ const ID_DIGITS: usize = 16;
 const MAX_REASON_CHARS: usize = 500;
 
 #[derive(Default)]
-pub(super) struct SavedFindings(pub Vec<SavedFinding>);
+pub struct SavedFindings(pub Vec<SavedFinding>);
 
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct SavedFinding {
+pub struct SavedFinding {
     found_at: String,
     needs: RequiredCoverage,
     #[serde(with = "FindingFields")]
@@ -75,17 +77,35 @@ struct FindingFields {
     seq: i32,
 }
 
+/// The findings that a run reports.
+#[derive(Default)]
+pub struct ListedFindings {
+    /// The findings that fail the run.
+    pub failing: Vec<pb::Finding>,
+    pub acknowledged: Vec<Acknowledged>,
+    /// The IDs for `--acknowledge`, keyed by the text of the finding.
+    pub ids: BTreeMap<String, String>,
+}
+
+pub struct Acknowledged {
+    pub finding: pb::Finding,
+    /// When the finding was acknowledged, in RFC 3339 format.
+    pub time: String,
+    pub reason: String,
+}
+
 impl SavedFindings {
     /// Drops the findings that this run has cleared, and adds its new ones.
-    pub fn update_from_run(&mut self, run: &CompletedRun<'_>, outcome: &CheckOutcome) {
-        let mut new: BTreeSet<&str> = outcome.findings.iter().map(|finding| finding.text.as_str()).collect();
+    pub fn update_from_run(&mut self, run: &CompletedRun<'_>) {
+        let mut new: BTreeSet<&str> = run.findings.iter().map(|finding| finding.text.as_str()).collect();
         // Only a full check clears findings. An incremental check does not read old leaves, so it cannot distinguish a
         // repair from a record that was rewritten together with its leaf.
-        let is_covered = |saved: &SavedFinding| run.extent == Extent::Full && saved.is_covered_by(run.scope, outcome);
+        let is_covered =
+            |saved: &SavedFinding| run.extent == Extent::Full && saved.is_covered_by(run.scope, &run.summary);
         self.0.retain(|saved| new.remove(saved.finding.text.as_str()) || !is_covered(saved));
         let room = MAX_FINDINGS.saturating_sub(self.0.iter().filter(|saved| saved.acknowledgement.is_none()).count());
-        let mut added = outcome.findings.iter().filter(|finding| new.remove(finding.text.as_str()));
-        let needs = |finding| RequiredCoverage::for_finding(finding, run.scope, &outcome.summary);
+        let mut added = run.findings.iter().filter(|finding| new.remove(finding.text.as_str()));
+        let needs = |finding| RequiredCoverage::for_finding(finding, run.scope, &run.summary);
         for finding in added.by_ref().take(room) {
             self.push(finding.clone(), needs(finding), &run.began_at);
         }
@@ -142,29 +162,29 @@ impl SavedFindings {
         Ok(())
     }
 
-    /// Assigns IDs to the findings in `outcome`, separates the acknowledged ones, and adds the findings of earlier
-    /// runs. Returns how many of the added findings fail the run.
-    pub fn apply_to(&self, outcome: &mut CheckOutcome) -> usize {
-        let found = std::mem::take(&mut outcome.findings);
+    /// Assigns IDs to the findings of this run, separates the acknowledged ones, and adds the findings of earlier runs.
+    /// Also returns how many of the added findings fail the run.
+    pub fn list_with(&self, found: &[pb::Finding]) -> (ListedFindings, usize) {
+        let mut listed = ListedFindings::default();
         let by_text: BTreeMap<&str, &SavedFinding> = self.0.iter().map(|saved| (&*saved.finding.text, saved)).collect();
-        for finding in &found {
+        for finding in found {
             match by_text.get(finding.text.as_str()) {
-                Some(saved) => saved.add_to_outcome(outcome, ""),
-                None => outcome.findings.push(finding.clone()),
+                Some(saved) => saved.add_to(&mut listed, ""),
+                None => listed.failing.push(finding.clone()),
             }
         }
 
-        let current_count = outcome.findings.len();
+        let current_count = listed.failing.len();
         let texts = found.iter().map(|it| &it.text).collect::<BTreeSet<_>>();
         for saved in self.0.iter().filter(|saved| !texts.contains(&saved.finding.text)) {
             let found_at = &saved.found_at;
             let keys = if is_about_signature(&saved.finding) { " with --verifier-key" } else { "" };
             let advice = saved.needs.required_options() + keys;
-            saved.add_to_outcome(outcome, &format!(" (found at {found_at}: once it is mended, run {advice})"));
+            saved.add_to(&mut listed, &format!(" (found at {found_at}: once it is mended, run {advice})"));
         }
 
-        outcome.summary.finding_count = i64::try_from(outcome.findings.len()).unwrap_or(i64::MAX);
-        outcome.findings.len() - current_count
+        let carried_over = listed.failing.len() - current_count;
+        (listed, carried_over)
     }
 }
 
@@ -178,7 +198,7 @@ impl SavedFinding {
     }
 
     /// Whether a full check would have repeated this finding if it still applied.
-    fn is_covered_by(&self, scope: &Scope, outcome: &CheckOutcome) -> bool {
+    fn is_covered_by(&self, scope: &Scope, summary: &pb::ReconcileSummary) -> bool {
         if scope.require_all_decks && is_about_unchecked_decks(&self.finding) {
             return true;
         }
@@ -186,7 +206,7 @@ impl SavedFinding {
             return !scope.verifier_keys.is_empty();
         }
         // The state file remembers which decks have opened, so a check with any key reports all that are still lost.
-        if is_about_lost_decks(&self.finding) { scope.keys.is_some() } else { self.needs.is_met_by(&outcome.summary) }
+        if is_about_lost_decks(&self.finding) { scope.keys.is_some() } else { self.needs.is_met_by(summary) }
     }
 
     fn check_acknowledgeable(&self, run: &CompletedRun<'_>) -> anyhow::Result<()> {
@@ -203,21 +223,21 @@ impl SavedFinding {
         Ok(())
     }
 
-    /// Adds this finding to `outcome`, as either acknowledged or failing. Appends `note` to the text of a failing
+    /// Adds this finding to `listed`, as either acknowledged or failing. Appends `note` to the text of a failing
     /// finding.
-    fn add_to_outcome(&self, outcome: &mut CheckOutcome, note: &str) {
+    fn add_to(&self, listed: &mut ListedFindings, note: &str) {
         let text = &self.finding.text;
         let text = match self.acknowledgement.clone() {
             Some(Acknowledgement { hash, time, reason }) if Some(&hash) == self.hash.as_ref() => {
-                outcome.acknowledged.push(Acknowledged { finding: self.finding.clone(), time, reason });
-                outcome.ids.extend(self.id().map(|id| (text.clone(), id.to_owned())));
+                listed.acknowledged.push(Acknowledged { finding: self.finding.clone(), time, reason });
+                listed.ids.extend(self.id().map(|id| (text.clone(), id.to_owned())));
                 return;
             }
             Some(Acknowledgement { time, .. }) => format!("{text} (changed since it was acknowledged at {time}){note}"),
             None => format!("{text}{note}"),
         };
-        outcome.ids.extend(self.id().map(|id| (text.clone(), id.to_owned())));
-        outcome.findings.push(pb::Finding { text, ..self.finding.clone() });
+        listed.ids.extend(self.id().map(|id| (text.clone(), id.to_owned())));
+        listed.failing.push(pb::Finding { text, ..self.finding.clone() });
     }
 }
 
@@ -254,7 +274,7 @@ impl RequiredCoverage {
     }
 }
 
-pub(super) fn is_about_lost_decks(finding: &pb::Finding) -> bool {
+pub fn is_about_lost_decks(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Deck && finding.text.contains(LOST_DECKS)
 }
 
@@ -262,11 +282,11 @@ fn is_about_signature(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Log && finding.text.contains(FALSE_SIGNATURE)
 }
 
-pub(super) fn is_about_unchecked_decks(finding: &pb::Finding) -> bool {
+pub fn is_about_unchecked_decks(finding: &pb::Finding) -> bool {
     finding.r#type() == FindingType::Deck && finding.text.contains(UNCHECKED_DECKS)
 }
 
-pub(super) fn parse_id(text: &str) -> Result<String, String> {
+pub fn parse_id(text: &str) -> Result<String, String> {
     let id = text.trim().to_ascii_lowercase();
     let is_valid = id.len() == ID_DIGITS && id.bytes().all(|digit| digit.is_ascii_hexdigit());
     if !is_valid {
@@ -275,7 +295,7 @@ pub(super) fn parse_id(text: &str) -> Result<String, String> {
     Ok(id)
 }
 
-pub(super) fn parse_reason(text: &str) -> Result<String, String> {
+pub fn parse_reason(text: &str) -> Result<String, String> {
     let reason = text.trim();
     if !(1..=MAX_REASON_CHARS).contains(&reason.chars().count()) {
         return Err(format!("expected 1 to {MAX_REASON_CHARS} characters"));

@@ -1,0 +1,15 @@
+//! The state that an auditor keeps between runs, and the rules for its findings. It uses the API's message types,
+//! because its file stores them.
+
+mod finding_hash;
+mod format;
+mod history;
+mod run;
+mod saved_findings;
+
+pub use format::{encode, read};
+pub use history::{EarlierRuns, ReportedWarnings, State};
+pub use run::{CompletedRun, HouseIdentity};
+pub use saved_findings::{
+    Acknowledged, MAX_FINDINGS, is_about_lost_decks, is_about_unchecked_decks, parse_id, parse_reason,
+};
