@@ -10,9 +10,10 @@ use hyper::{Method, Request};
 
 use super::context::PageContext;
 use super::http::{self, PageResult, Params, Response};
+use super::pages::table::{self, play};
 use super::pages::{
-    audit, books, csv, downloads, hand, hands, live, pairs, payments, play, player, results, room, search, sign_in,
-    staff, table, table_history, wallets,
+    audit, books, csv, downloads, hand, hands, live, pairs, payments, player, results, room, search, sign_in, staff,
+    table_history, wallets,
 };
 use super::{Console, assets, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};

@@ -18,6 +18,9 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "Access Console http steps verify", "assets context guard", "html suggestions", "cases layout", "forms pages",
         "routes",
     ]),
+    ("src/console/pages/table", &[
+        "backfill facts form mucked", "buy_in heading", "own_seats play", "action_bar", "regions", "page",
+    ]),
     ("src/cli", &[
         "exit", "files named output signals bytes console_server", "args progress", "admin audit lab office play serve",
         "Cli Command", "help", "parse shell",

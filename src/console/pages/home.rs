@@ -2,7 +2,8 @@
 
 use maud::{Markup, html};
 
-use super::{buy_in, lobby, room, staff};
+use super::table::buy_in;
+use super::{lobby, room, staff};
 use crate::client::Pager;
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{amount, panel};

@@ -1,10 +1,7 @@
 //! The console's pages. Each page calls the dealer and renders the responses.
 
-mod action_bar;
 pub(super) mod audit;
-mod backfill;
 pub(super) mod books;
-mod buy_in;
 pub(super) mod csv;
 mod days;
 mod deferred;
@@ -17,11 +14,8 @@ mod home;
 mod invitation;
 pub(super) mod live;
 mod lobby;
-mod mucked;
-mod own_seats;
 pub(super) mod pairs;
 pub(super) mod payments;
-pub(super) mod play;
 pub(super) mod player;
 mod quick_losses;
 pub(super) mod results;
@@ -30,7 +24,6 @@ pub(super) mod search;
 pub(super) mod sign_in;
 pub(super) mod staff;
 pub(super) mod table;
-mod table_heading;
 pub(super) mod table_history;
 mod typos;
 pub(super) mod wallets;

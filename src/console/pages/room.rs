@@ -4,7 +4,8 @@
 use jiff::civil::Date;
 use maud::{Markup, html};
 
-use super::{buy_in, days, deferred, filter, home, lobby, staff};
+use super::table::buy_in;
+use super::{days, deferred, filter, home, lobby, staff};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
 use crate::console::html::{charts, format, links};

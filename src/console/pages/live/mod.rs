@@ -13,9 +13,9 @@ use futures_util::{StreamExt, TryStreamExt};
 use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
-use super::buy_in::Funds;
-use super::table::{render_felt, render_outcome, render_regions};
-use super::{backfill, mucked};
+use super::table::buy_in::Funds;
+use super::table::regions::{render_felt, render_outcome, render_regions};
+use super::table::{backfill, mucked};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::format;
@@ -135,11 +135,13 @@ async fn build_update(
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds, own_tables);
 
     // If these events end the previous hand, fetch that hand to show its winners, because the table no longer has it.
-    let [(_, winners), ..] = &mut regions;
-    if winners.0.is_empty() && is_behind && ends_previous_hand(&table, message.events_hand_number, &message.events) {
-        *winners = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
+    if regions.winners.0.is_empty()
+        && is_behind
+        && ends_previous_hand(&table, message.events_hand_number, &message.events)
+    {
+        regions.winners = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
     }
-    let changed = sent.record_changed_regions(regions);
+    let changed = sent.record_changed_regions(regions.with_ids());
 
     if table.settings.as_ref().is_some_and(|settings| settings.self_service) {
         format::append_player_ids(&mut message.events);

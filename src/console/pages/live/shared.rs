@@ -21,7 +21,7 @@ use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::alerts;
 use crate::console::http::{self, PageResult};
-use crate::console::pages::own_seats;
+use crate::console::pages::table::own_seats;
 use crate::pb;
 
 const MAX_PAGES: usize = 32;

@@ -15,8 +15,9 @@ use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::{alerts, errors, format, links};
 use crate::console::http::PageResult;
-use crate::console::pages::table::{own_seat, render_regions};
-use crate::console::pages::{backfill, own_seats};
+use crate::console::pages::table::facts::own_seat;
+use crate::console::pages::table::regions::render_regions;
+use crate::console::pages::table::{backfill, own_seats};
 use crate::pb::{self, GameEventType as Type};
 
 /// The longest wait for a message before reconnecting. The dealer sends one at least every 15 seconds.
@@ -192,7 +193,7 @@ impl TableWatcher {
         if let Some(table) = &self.latest {
             let own_tables = self.own_tables.borrow();
             let regions = render_regions(&self.context, table, &self.sent.actions, &self.sent.funds, &own_tables);
-            let bar = regions.into_iter().filter(|(id, _)| *id == "actions");
+            let bar = regions.with_ids().into_iter().filter(|(id, _)| *id == "actions");
             update["regions"] = self.sent.record_changed_regions(bar).into();
         }
         LiveUpdate::Table { seat: None, update: Some(update), has_moved: false }

@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use super::table::{is_open, own_seat};
-use super::{action_bar, play, table_heading};
+use super::facts::{has_live_cards, is_open, own_seat};
+use super::{form, heading};
 use crate::console::context::PageContext;
 use crate::console::html::{format, links};
 use crate::console::http::PageResult;
@@ -12,7 +12,7 @@ use crate::pb;
 /// Renders the buttons that stay on the first screen, away from the action bar.
 pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
     let form =
-        |name, label| play::render_action_form(page, table, &html! { button name="move" value=(name) { (label) } });
+        |name, label| form::render_action_form(page, table, &html! { button name="move" value=(name) { (label) } });
     let values = [("table_id", table.table_id.as_str()), ("player_id", page.player())];
 
     html! {
@@ -20,7 +20,7 @@ pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
             @if let Some(own) = own_seat(page, table) {
                 @if is_open(table) && !own.sitting_out { (form("sit-out", "Sit out")) }
                 // New stakes need a longer label, so that button is in the list of players.
-                @if plays_last_hand(table, own) && table_heading::changed_stakes(table).is_none() {
+                @if plays_last_hand(table, own) && heading::changed_stakes(table).is_none() {
                     (form("sit-in", "Sit in"))
                 }
                 // The dealer does not let a player leave a tournament table.
@@ -33,7 +33,7 @@ pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
 /// Returns whether the player sits out from the next hand, but still plays this one. The action bar then has no room
 /// for "Sit in".
 pub fn plays_last_hand(table: &pb::Table, player: &pb::TablePlayer) -> bool {
-    player.sitting_out && action_bar::has_live_cards(table, player) && !player.away()
+    player.sitting_out && has_live_cards(table, player) && !player.away()
 }
 
 /// Lists the open tables at which the visitor has a seat.

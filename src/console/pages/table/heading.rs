@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 
-use super::table::{hand_in_progress, is_open};
+use super::facts::{hand_in_progress, is_open};
 use crate::console::html::format::{self, number};
 use crate::console::html::terms;
 use crate::pb;

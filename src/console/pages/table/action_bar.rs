@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 
 use super::buy_in::{Offer, OfferKind};
-use super::table::{hand_in_progress, has_free_seat, is_open, own_seat, paused_level};
-use super::{own_seats, play, table_heading};
+use super::facts::{hand_in_progress, has_free_seat, has_live_cards, is_open, own_seat, paused_level};
+use super::{form, heading, own_seats};
 use crate::console::context::PageContext;
 use crate::console::html::format::{self, number};
 use crate::console::html::widgets::hidden_input;
@@ -25,7 +25,7 @@ pub fn render(
         && let Some(turn) = &hand.turn
         && turn.player_id == page.player()
     {
-        return play::render_action_form(page, table, &turn_buttons(table, hand, turn));
+        return form::render_action_form(page, table, &turn_buttons(table, hand, turn));
     }
 
     if let Some(hand) = hand
@@ -37,7 +37,7 @@ pub fn render(
         return pre_action_buttons(table, hand, dealt);
     }
 
-    play::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer, other_table))
+    form::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer, other_table))
 }
 
 /// Renders the bar's content for a visitor who has no action to choose in a hand.
@@ -106,15 +106,9 @@ fn status_and_table_buttons(
     }
 }
 
-pub fn has_live_cards(table: &pb::Table, player: &pb::TablePlayer) -> bool {
-    let dealt =
-        hand_in_progress(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == player.player_id));
-    dealt.is_some_and(|dealt| matches!(dealt.status(), pb::HandPlayerStatus::In | pb::HandPlayerStatus::Shown))
-}
-
 /// Returns the label of the "Sit in" button, which names the stakes if they are about to change.
 fn sit_in_label(table: &pb::Table) -> String {
-    match table_heading::changed_stakes(table) {
+    match heading::changed_stakes(table) {
         None => "Sit in".to_owned(),
         next => format!("Sit in (next hand {})", format::stakes(next)),
     }

@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use super::play;
-use super::table::{hand_in_progress, has_free_seat, is_open, own_seat};
+use super::facts::{hand_in_progress, has_free_seat, is_open, own_seat};
+use super::form;
 use crate::console::context::PageContext;
 use crate::console::html::format::number;
 use crate::console::html::terms;
@@ -67,7 +67,7 @@ pub struct Offer {
 }
 
 impl Offer {
-    /// Renders the offer's button, for use inside a [`play::render_action_form`].
+    /// Renders the offer's button, for use inside a [`form::render_action_form`].
     pub fn button(&self) -> Markup {
         let (name, label) =
             if self.kind == OfferKind::Seat { ("sit-down", "Sit down with") } else { ("rebuy", "Rebuy") };
@@ -162,8 +162,8 @@ pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balan
     let recent_cash_out = fetch_recent_cash_out(page, &table.table_id, settings).await;
     let offer = Funds { balance, recent_cash_out, read_at: None }.build_offer(OfferKind::Seat, settings);
     Some(html! {
-        form.buttons method="post" action=(play::submit_path(&table.table_id)) {
-            (hidden_input("request_id", &play::request_id_prefix(page, &table.table_id))) (offer.button())
+        form.buttons method="post" action=(form::submit_path(&table.table_id)) {
+            (hidden_input("request_id", &form::request_id_prefix(page, &table.table_id))) (offer.button())
             (hidden_input("terms", &terms::fingerprint(settings)))
             @if page.is_demo() { span { (terms::rake_summary(settings).unwrap_or_default()) } }
             @if let Some(advice) = &offer.advice { small { (advice) } }

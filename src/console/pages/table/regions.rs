@@ -1,113 +1,71 @@
-//! The page of a live table.
-
-use maud::{Markup, html};
+//! The regions of a table's page, which its live stream renders again after each change.
 
 use super::buy_in::{self, Funds, OfferKind};
-use super::{action_bar, backfill, mucked, own_seats, play, staff, table_heading};
-use crate::client::{Problem, ProblemKind};
-use crate::console::context::{PageContext, with_timeout};
-use crate::console::html::format;
+use super::facts::{hand_in_progress, has_free_seat, is_open, paused_level};
+use super::{action_bar, form, heading, own_seats};
+use crate::console::context::PageContext;
 use crate::console::html::last_actions::LastActions;
-use crate::console::html::widgets;
-use crate::console::html::{felt, links, outcome, rules, terms};
-use crate::console::http::{PageResult, url};
-use crate::console::layout;
+use crate::console::html::{felt, format, links, outcome, terms, widgets};
+use crate::console::http::url;
+use crate::console::pages::staff;
 use crate::identity::Role;
 use crate::pb;
+use maud::{Markup, html};
 
-pub async fn page(page: &PageContext, id: &str) -> PageResult {
-    let mut table = fetch_initial_table(page, id)
-        .await?
-        .ok_or_else(|| Problem::new(ProblemKind::Failed, "the stream has ended"))?;
-    mucked::hide_on_table(&mut table, page.player());
-    let mut funds = Funds::default();
-    funds.refresh_amounts(page, &table).await;
-    let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
-
-    let own_tables = if own_seats::may_lack_seat(page, &table) {
-        own_seats::list_tables(page).await.unwrap_or_default()
-    } else {
-        Vec::new()
-    };
-
-    let [(_, outcome), other_regions @ ..] =
-        render_regions(page, &table, &LastActions::from_events(&events), &funds, &own_tables);
-    let [title, felt, own_buttons, actions, last_hand_link, seats, terms] =
-        other_regions.map(|(id, content)| html! { div id=(id) { (content) } });
-
-    let content = html! {
-        @if !page.player().is_empty() {
-            div.warn id="new-terms" data-player=(page.player()) hidden {
-                p id="changed-terms" role="alert" tabindex="0" {}
-                button type="button" id="accept-terms" { "Got it" }
-            }
-        }
-        (title)
-        div.stage {
-            div.play {
-                (rules::how_to_play())
-                (felt)
-                div id="winners" role="status" aria-label="Last result" tabindex="0" { (outcome) }
-                (own_buttons)
-                div.bar id="bar" tabindex="-1" aria-live="polite" {
-                    p.error id="offline" hidden { "No connection to the dealer. Trying again." }
-                    p.error id="refusal" {}
-                    (actions) (last_hand_link)
-                }
-            }
-            section.panel.story {
-                div.heading { h2 { "Events" } span.tag id="connection" role="status" { "Connecting" } }
-                div.lines id="events" role="log" aria-label="Events" tabindex="0" {}
-                p.muted id="deck-root" {}
-            }
-        }
-        (seats)
-        details.panel { summary { "All terms of this table" } (terms) }
-        script type="module" src="/assets/live.js" {}
-    };
-    Ok(layout::render_page(page, &format::table_name(id, table.settings.as_ref()), &content))
+/// The parts of the page that update with the table. If a region is empty, the page keeps its previous content.
+pub struct Regions {
+    pub winners: Markup,
+    pub title: Markup,
+    pub felt: Markup,
+    pub own_seat: Markup,
+    pub actions: Markup,
+    pub last_hand: Markup,
+    pub seats: Markup,
+    pub terms: Markup,
 }
 
-async fn fetch_initial_table(page: &PageContext, id: &str) -> PageResult<Option<pb::Table>> {
-    let table_id = id.to_owned();
-    let as_player = page.impersonated_player_id();
-    // For a player, use `GetTable` instead of a stream, because closing the stream would mark them as disconnected.
-    if !page.player().is_empty() {
-        return Ok(call!(page, tables.get_table(pb::GetTableRequest { table_id, as_player }))?.table);
+impl Regions {
+    /// Returns each region with the ID of its element.
+    pub fn with_ids(self) -> [(&'static str, Markup); 8] {
+        let Regions { winners, title, felt, own_seat, actions, last_hand, seats, terms } = self;
+        [
+            ("winners", winners),
+            ("title", title),
+            ("felt", felt),
+            ("own-seat", own_seat),
+            ("actions", actions),
+            ("last", last_hand),
+            ("seats", seats),
+            ("terms", terms),
+        ]
     }
-    // Use a stream for staff, because the dealer applies the table's `spectator_delay` only to their streams, and not
-    // to their other calls.
-    let mut stream = call!(page, watch.watch_table(pb::WatchTableRequest { table_id, ..Default::default() }))?;
-    Ok(with_timeout("watch_table", stream.message()).await?.and_then(|message| message.table))
 }
 
-/// Renders the parts of the page that update with the table, keyed by element ID. If a region is empty, the page keeps
-/// its previous content.
 pub fn render_regions(
     page: &PageContext,
     table: &pb::Table,
     actions: &LastActions,
     funds: &Funds,
     own_tables: &[pb::TableSummary],
-) -> [(&'static str, Markup); 8] {
+) -> Regions {
     let settings = &table.settings.clone().unwrap_or_default();
     let offer = funds.current_offer(page, table);
     let other_table = own_seats::other_table(page, table, own_tables);
-    [
-        ("winners", render_outcome(table, table.hand.as_ref())),
-        ("title", render_title(page, table, settings)),
-        ("felt", render_felt(page, table, actions, funds)),
-        ("own-seat", own_seats::render_buttons(page, table)),
-        ("actions", action_bar::render(page, table, settings, offer.as_ref(), other_table)),
-        ("last", action_bar::last_hand_link(page, table)),
-        ("seats", render_seats(page, table, settings)),
-        ("terms", render_terms(table, settings)),
-    ]
+    Regions {
+        winners: render_outcome(table, table.hand.as_ref()),
+        title: render_title(page, table, settings),
+        felt: render_felt(page, table, actions, funds),
+        own_seat: own_seats::render_buttons(page, table),
+        actions: action_bar::render(page, table, settings, offer.as_ref(), other_table),
+        last_hand: action_bar::last_hand_link(page, table),
+        seats: render_seats(page, table, settings),
+        terms: render_terms(table, settings),
+    }
 }
 
 fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
     html! {
-        @if table.terms_changed || table_heading::changed_stakes(table).is_some() {
+        @if table.terms_changed || heading::changed_stakes(table).is_some() {
             p.muted { "These terms apply from the next hand. The open hand keeps those with which it was dealt." }
         }
         (terms::render_list(settings))
@@ -127,7 +85,7 @@ pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions,
             (widgets::hidden_input("amount", &amount.to_string())) (widgets::hidden_input("seat", &seat.to_string()))
             button.free name="move" value="sit-down" { "Take seat " (seat) }
         };
-        Some(play::render_action_form(page, table, &button))
+        Some(form::render_action_form(page, table, &button))
     };
     // Keep the level's countdown out of the title region. It changes with every update, so the buttons in that region
     // would be redrawn while the visitor taps them.
@@ -135,28 +93,6 @@ pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions,
         @if is_open(table) { (felt::render_level(table, page.console.world.now())) }
         (felt::render_table(table, actions, page.player(), &free_seat))
     }
-}
-
-pub fn is_open(table: &pb::Table) -> bool {
-    table.status() == pb::TableStatus::Open && !table.closing
-}
-
-/// Returns the current level if the tournament is paused. Returns `None` for a closed table, because its copy of the
-/// clock is no longer updated.
-pub fn paused_level(table: &pb::Table) -> Option<&pb::CurrentLevel> {
-    table.level.as_ref().filter(|level| level.paused && is_open(table))
-}
-
-pub fn has_free_seat(table: &pb::Table, settings: &pb::TableSettings) -> bool {
-    is_open(table) && i32::try_from(table.players.len()).is_ok_and(|taken| taken < settings.seat_count)
-}
-
-pub fn own_seat<'a>(page: &PageContext, table: &'a pb::Table) -> Option<&'a pb::TablePlayer> {
-    table.players.iter().find(|player| player.player_id == page.player())
-}
-
-pub fn hand_in_progress(table: &pb::Table) -> Option<&pb::Hand> {
-    table.hand.as_ref().filter(|hand| hand.end_time.is_none())
 }
 
 fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
@@ -167,7 +103,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
 
     html! {
         div.heading {
-            (table_heading::render(table, settings))
+            (heading::render(table, settings))
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }
                 @if page.may_call("ListTableChanges") { a.button href={ "/tables/" (id) "/history" } { "History" } }
@@ -211,12 +147,12 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         let is_own = player.player_id == page.player();
         let buttons = html! {
             div.buttons {
-                @let next_stakes = table_heading::changed_stakes(table);
+                @let next_stakes = heading::changed_stakes(table);
                 @if is_own && own_seats::plays_last_hand(table, player) && next_stakes.is_some() {
                     @let sit_in = html! {
                         button name="move" value="sit-in" { "Play the next hand at " (format::stakes(next_stakes)) }
                     };
-                    (play::render_action_form(page, table, &sit_in))
+                    (form::render_action_form(page, table, &sit_in))
                 }
                 @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
                     (links::form_button(page, "AddChips", "add-chips", "Add chips", &values))
