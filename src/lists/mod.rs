@@ -90,3 +90,18 @@ impl Cell {
 pub(crate) fn csv_line(fields: &[impl Borrow<str>]) -> String {
     fields.join(",") + "\r\n"
 }
+
+/// Returns the first line of a CSV file with these columns.
+pub(crate) fn csv_header<'a, R: 'a>(columns: impl IntoIterator<Item = &'a Column<R>>) -> String {
+    csv_line(&columns.into_iter().map(|column| column.key).collect::<Vec<_>>())
+}
+
+/// Returns the CSV line of a row. `names` has the names of the tables, by their IDs.
+pub(crate) fn csv_row<'a, R: 'a>(
+    columns: impl IntoIterator<Item = &'a Column<R>>,
+    row: &R,
+    zone: &TimeZone,
+    names: &BTreeMap<String, String>,
+) -> String {
+    csv_line(&columns.into_iter().map(|column| (column.cell)(row).to_csv(zone, names)).collect::<Vec<_>>())
+}

@@ -14,7 +14,7 @@ use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{advise, warn, write};
 use crate::client::ListCall;
 use crate::engine::PlayerId;
-use crate::lists::{Cell, Column, csv_line};
+use crate::lists::{Cell, Column, csv_header, csv_line, csv_row};
 use crate::pb;
 use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_rtl};
 
@@ -293,7 +293,7 @@ impl<'a, R> Printer<'a, R> {
         let columns: Vec<_> = columns.iter().filter(|column| format != Format::Text || is_shown(column)).collect();
         let buffer = match format {
             Format::Text => String::new(),
-            Format::Csv => csv_line(&columns.iter().map(|column| column.key).collect::<Vec<_>>()),
+            Format::Csv => csv_header(columns.iter().copied()),
             Format::Json => format!("{{{},\"rows\":[", format_json_members(&layout.fields)),
         };
         let headings = columns.iter().filter_map(|column| column.heading).map(Cell::text).collect();
@@ -305,10 +305,7 @@ impl<'a, R> Printer<'a, R> {
         let cells = self.columns.iter().map(|column| (column.key, (column.cell)(row)));
         match self.format {
             Format::Text => self.table.push(cells.map(|(_, cell)| cell).collect()),
-            Format::Csv => {
-                let fields: Vec<_> = cells.map(|(_, cell)| cell.to_csv(zone, &names.by_id)).collect();
-                self.buffer.push_str(&csv_line(&fields));
-            }
+            Format::Csv => self.buffer += &csv_row(self.columns.iter().copied(), row, zone, &names.by_id),
             Format::Json => {
                 let fields: Vec<_> = cells.map(|(key, cell)| (key, cell.to_json(zone, &names.by_id))).collect();
                 self.buffer.extend([if self.is_empty { "\n{" } else { ",\n{" }, &format_json_members(&fields), "}"]);

@@ -11,7 +11,7 @@ use crate::client::{Pager, Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
-use crate::lists::{Column, csv_line, records, reports};
+use crate::lists::{Column, csv_header, csv_row, records, reports};
 use crate::pb;
 
 const PAGE_SIZE: i32 = 1000;
@@ -120,10 +120,9 @@ struct CsvBuilder<R: 'static> {
 
 impl<R> CsvBuilder<R> {
     async fn new(page: &PageContext, columns: &'static [Column<R>]) -> PageResult<Self> {
-        let keys: Vec<_> = columns.iter().map(|column| column.key).collect();
-        let has_names = keys.contains(&"table_name") && page.may_call("ListTables");
+        let has_names = columns.iter().any(|column| column.key == "table_name") && page.may_call("ListTables");
         let names = if has_names { load_table_names(page).await? } else { BTreeMap::new() };
-        Ok(CsvBuilder { columns, names, text: csv_line(&keys), is_complete: true })
+        Ok(CsvBuilder { columns, names, text: csv_header(columns), is_complete: true })
     }
 
     fn add_rows(
@@ -132,11 +131,7 @@ impl<R> CsvBuilder<R> {
         (rows, is_complete): (impl IntoIterator<Item = R>, bool),
     ) -> PageResult<()> {
         self.is_complete &= is_complete;
-        for row in rows {
-            let fields =
-                self.columns.iter().map(|column| (column.cell)(&row).to_csv(&page.console.time_zone, &self.names));
-            self.text.push_str(&csv_line(&fields.collect::<Vec<_>>()));
-        }
+        self.text.extend(rows.into_iter().map(|row| csv_row(self.columns, &row, &page.console.time_zone, &self.names)));
         let why = "this file would be larger than 64 MiB: choose fewer days, or use the command line";
         if self.text.len() > MAX_BYTES { Err(Problem::new(ProblemKind::Refused, why)) } else { Ok(()) }
     }

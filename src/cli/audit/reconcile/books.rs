@@ -15,7 +15,8 @@ use crate::cli::output::{advise, warn};
 use crate::engine::Currency;
 use crate::grpc;
 use crate::lists::books::BOOKS;
-use crate::lists::csv_line;
+use crate::lists::csv_header;
+use crate::lists::csv_row;
 use crate::record::Micros;
 use crate::reports::{self, Coverage, Finality, PeriodBooks, ReadTime};
 use crate::store::Store;
@@ -130,10 +131,9 @@ impl BooksFile {
 
         let (rows, unreadable) = books.into_rows();
         let coverage = Coverage { entries: 0, pending: 0, unreadable, generation: None };
-        let mut csv = csv_line(&BOOKS.iter().map(|column| column.key).collect::<Vec<_>>());
+        let mut csv = csv_header(BOOKS);
         for row in rows.iter().map(|row| grpc::books_row(currency, row, coverage)) {
-            let cells = BOOKS.iter().map(|column| (column.cell)(&row).to_csv(&period.zone, &BTreeMap::new()));
-            csv += &csv_line(&cells.collect::<Vec<_>>());
+            csv += &csv_row(BOOKS, &row, &period.zone, &BTreeMap::new());
         }
 
         let file = AtomicFile::with_contents(path, files::PRIVATE_MODE, csv.as_bytes());
