@@ -161,7 +161,7 @@ fn verify_hands(fleet: &Fleet) {
     for id in &data.ended {
         let records = data.hands[id].records.iter().map(|stored| stored.record.bytes.clone()).collect();
         let (verdict, mut warnings) =
-            verdict_with_warnings(forger::signed_evidence(*id, records).to_json(Root([0; 32])).into(), &keys);
+            verdict_with_warnings(forger::signed_evidence(*id, records).to_json(Root([0; 32])), &keys);
         warnings.retain(|name| !["time runs backwards", "voided after the win"].contains(name));
         assert_eq!((verdict, warnings), ("PROVED", vec![]), "hand {id}");
     }

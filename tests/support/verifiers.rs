@@ -34,7 +34,7 @@ fn hashed_name(bytes: &[u8]) -> String {
 /// Verifies `file` against `key` and saves it as a test case. Returns the first word of the verdict, and the names of
 /// the warnings.
 pub fn verify_with_key(file: &[u8], key: &Verifier) -> (&'static str, Vec<&'static str>) {
-    let (word, warnings) = verdict_with_warnings(file.to_vec(), std::slice::from_ref(key));
+    let (word, warnings) = verdict_with_warnings(file, std::slice::from_ref(key));
     save_case(file, key, word, &warnings);
     (word, warnings)
 }

@@ -277,6 +277,19 @@ mod tests {
         Arc::new(CachedTable::new(TableId([1; 16]), Table::new(settings, Micros(0))))
     }
 
+    #[test]
+    fn eviction_keeps_only_the_slots_that_are_in_use() {
+        let cache = TableCache::new(0);
+        let [used, unused, newest] = [1, 2, 3].map(|byte| TableId([byte; 16]));
+        let slot = cache.slot(used);
+
+        cache.slot(unused);
+        cache.slot(newest);
+
+        assert_eq!(cache.size().tables, 2);
+        assert!(Arc::ptr_eq(&slot, &cache.slot(used)), "a new slot would miss the commits through the old one");
+    }
+
     /// A reader and a command load the table concurrently, and then the command's caller stops waiting.
     #[test]
     fn invalidation_prevents_caching_of_stale_snapshots() {

@@ -15,6 +15,7 @@ mod ids;
 mod lost_responses;
 mod malformed_requests;
 mod money;
+mod new_terms;
 mod page_tokens;
 mod pagination;
 mod payments;

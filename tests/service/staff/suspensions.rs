@@ -5,8 +5,8 @@ use razz_dealer::internal::engine::Chips;
 use razz_dealer::pb;
 use support::older_tables::close_with_players;
 use support::requests::{
-    ONE_HOUR, STAKES, add_chips, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings, sit_in,
-    sit_out, take_seat, withdraw,
+    self, ONE_HOUR, STAKES, add_chips, create, deal, deposit, fresh_id, get_table, leave_seat, player, settings,
+    sit_in, sit_out, take_seat, withdraw,
 };
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -170,5 +170,30 @@ async fn suspension_restricts_player_at_cash_and_tournament_tables(db: &TestDb) 
     }
 
     assert_eq!(server.total_chips().await, 0, "it reconciles, and no chip is in the default currency");
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn suspension_reaches_more_tables_than_fit_on_one_page() {
+    let mut server = TestServer::start().await;
+    let ids: Vec<String> = (0..101).map(|number| format!("0198c0de-0000-7000-8001-{number:012}")).collect();
+    server.deposit(1, 100_000).await;
+    for id in &ids {
+        server
+            .client
+            .tables
+            .create_table(requests::create(id, requests::settings(pb::RulesPreset::Club)))
+            .await
+            .expect("a table");
+        let seat = pb::TakeSeatRequest { table_id: id.clone(), ..requests::take_seat(1, 200) };
+        server.client.tables.take_seat(seat).await.expect("a seat");
+    }
+
+    server.client.staff.suspend_player(suspend(1)).await.expect("suspended");
+
+    for id in &ids {
+        let table = server.client.tables.get_table(requests::get_table(id)).await.expect("a table").into_inner().table;
+        assert!(table.expect("a table").players.iter().all(|player| player.sitting_out), "{id}");
+    }
     server.stop().await;
 }

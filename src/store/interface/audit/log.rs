@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
+use sqlx::ColumnIndex;
 use sqlx::types::Uuid;
-use sqlx::{ColumnIndex, Decode, FromRow, Row, Type};
 
 use super::records::Total;
 use crate::ledger::{HandId, TableId};

@@ -6,8 +6,8 @@ use razz_dealer::internal::fairness::{DeckSecret, SealingKeys, Seed};
 use razz_dealer::internal::ledger::HandId;
 use razz_dealer::internal::store::SealedDeck;
 use support::database::tamper;
-use support::on_both_stores;
-use support::test_dealer::{TestDb, TestDealer, sealing_key, settings, viewer};
+use support::test_dealer::{TABLE, TestDb, TestDealer, chips, context, player, sealing_key, settings, viewer};
+use support::{on_both_stores, wallet_of};
 
 on_both_stores!(tampered_deck_is_reported_as_unreadable);
 
@@ -81,6 +81,7 @@ async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
     let changes = [
         "UPDATE table_records SET bytes = x'00' WHERE seq = (SELECT seq FROM tables)",
         "UPDATE hand_records SET bytes = x'00' WHERE seq = 1",
+        "UPDATE tables SET player1 = 'thief'",
     ];
 
     for change in changes {
@@ -97,4 +98,44 @@ async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
         assert!(matches!(error, DealerError::Corrupt(_)), "{change}: {error:?}");
         dealer.close().await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hand_with_a_swapped_number_or_without_its_deck_shows_no_cards() {
+    let swap = "UPDATE hands SET number = number + 10 WHERE number < 3; UPDATE hands SET number = 13 - number WHERE number > 10";
+    let db = TestDb::sqlite();
+    let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
+    let first = dealer.play_hand().await.id;
+    for _ in 0..2 {
+        dealer.play_hand().await;
+    }
+    dealer.close().await;
+
+    db.tamper(swap).await;
+    let dealer = TestDealer::open(&db, sealing_key(1)).await;
+    let opened = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a complaint".into(), &context()).await;
+    assert!(matches!(&opened, Err(DealerError::Corrupt(why)) if why.contains("its records disagree")), "{opened:?}");
+    dealer.close().await;
+
+    db.tamper("DELETE FROM hands WHERE number < 3").await;
+    let dealer = TestDealer::open(&db, sealing_key(1)).await;
+    let shown = dealer.dealer.hand(first, &viewer(1)).await;
+    assert!(
+        matches!(&shown, Err(DealerError::DeckUnreadable { why, .. }) if why == "it is not in the database"),
+        "{shown:?}"
+    );
+    dealer.close().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_payment_builds_on_an_impossible_balance() {
+    let db = TestDb::sqlite();
+    TestDealer::with_table(&db, settings(), 2).await.close().await;
+    db.tamper("PRAGMA ignore_check_constraints = ON; UPDATE wallets SET balance = -5").await;
+
+    let dealer = TestDealer::open(&db, sealing_key(1)).await;
+    let paid = dealer.dealer.deposit(wallet_of(&player(1)), chips(100), &context()).await;
+
+    assert!(matches!(&paid, Err(DealerError::Corrupt(why)) if why.ends_with("holds -5")), "{paid:?}");
+    dealer.close().await;
 }

@@ -7,13 +7,13 @@ use std::time::Duration;
 use razz_dealer::internal::audit::verify_table;
 use razz_dealer::internal::dealer::{Decks, HandResponse, TableRequest};
 use razz_dealer::internal::engine::{
-    Event, HouseRules, MuckedHands, PlayerId, Preset, Settings, ShowdownStatus, TableCommand, Viewer,
+    Event, HouseRules, MuckedHands, PlayerId, Preset, Settings, ShowdownStatus, Stakes, TableCommand, Viewer,
 };
 use razz_dealer::internal::fairness::{HandRef, OpenedDeck, OpenedFrom, Root, Seed, order};
 use razz_dealer::internal::record::{HandRecord, OpenDeck};
 use razz_dealer::internal::replay::HandCards;
 use support::on_both_stores;
-use support::test_dealer::{TABLE, TestDb, TestDealer, sealing_key, settings, viewer, with_mucked};
+use support::test_dealer::{TABLE, TestDb, TestDealer, chips, sealing_key, settings, viewer, with_mucked};
 
 on_both_stores!(
     closing_proof_covers_exactly_the_revealed_cards,
@@ -209,4 +209,19 @@ async fn check_proofs_for_all_viewers(dealer: &TestDealer, number: u64) {
         shown.sort_unstable();
         assert_eq!(proved, shown, "before {viewer:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn open_deck_is_published_if_the_hand_is_settled_by_its_deal() {
+    let db = TestDb::sqlite();
+    let stakes = Stakes::new(chips(500), chips(600), chips(2_000)).expect("stakes");
+    let all_in_by_ante = Settings { stakes, open_decks: true, settle_after_ms: 0, ..settings() };
+    let dealer = TestDealer::with_table(&db, all_in_by_ante, 2).await;
+
+    dealer.deal().await;
+
+    let records = dealer.hand_records(1).await;
+    assert!(matches!(&records[..], [only] if only.proof.deck.is_some()), "{records:#?}");
+    dealer.close().await;
+    db.reconcile().await;
 }

@@ -20,7 +20,7 @@ pub(super) fn plain_hand() -> (ForgedHand, [Seat; 2]) {
         let seats = [hand.players().next()?.0, hand.players().next_back()?.0];
         let is_settled = hand.outcome() == Some(&Outcome::Settled);
         let has_warning =
-            || !verdict_with_warnings(forged.json(&Viewer::Public).into(), &[signer().verifier().clone()]).1.is_empty();
+            || !verdict_with_warnings(forged.json(&Viewer::Public), &[signer().verifier().clone()]).1.is_empty();
         (is_settled && !has_warning() && forged.records.len() > 5 && !hand.opening().settings.open_decks)
             .then_some((forged, seats))
     };
@@ -110,7 +110,7 @@ fn evidence_verifies_only_with_house_key() {
     let cases = [(vec![], "UNCHECKED"), (vec![other.clone()], "NOT_SIGNED"), (vec![other, house], "PROVED")];
 
     for (keys, name) in cases {
-        assert_eq!(verdict_name(file.clone().into(), &keys), name);
+        assert_eq!(verdict_name(&file, &keys), name);
     }
 }
 

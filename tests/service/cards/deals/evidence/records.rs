@@ -97,7 +97,7 @@ fn valid_hand_gets_only_the_warnings_that_apply() {
     ];
 
     for (change, warnings) in cases {
-        let verdict = verdict_with_warnings(changed_evidence(change).into(), &[signer().verifier().clone()]);
+        let verdict = verdict_with_warnings(changed_evidence(change), &[signer().verifier().clone()]);
         assert_eq!(verdict, ("PROVED", warnings.to_vec()));
     }
 }

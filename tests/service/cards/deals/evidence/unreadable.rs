@@ -53,8 +53,8 @@ fn library_rejects_evidence_above_the_size_limit() {
     let file = plain_hand().0.json(&Viewer::Public);
     let padding = " ".repeat(MAX_FILE_BYTES + 1 - file.len());
 
-    assert_eq!(verdict_name((file.clone() + &padding[1..]).into(), &[]), "UNCHECKED");
-    assert_eq!(verdict_name((file + &padding).into(), &[]), "UNREADABLE");
+    assert_eq!(verdict_name(file.clone() + &padding[1..], &[]), "UNCHECKED");
+    assert_eq!(verdict_name((file + &padding), &[]), "UNREADABLE");
 }
 
 #[test]

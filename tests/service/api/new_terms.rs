@@ -1,0 +1,51 @@
+//! Tests `UpdateTable` with `sit_players_out`, after which nobody plays on terms that they have not accepted.
+
+use razz_dealer::pb;
+use support::errors::assert_error;
+use support::requests::{deal, settings, sit_in, update};
+use support::test_dealer::{TestDb, TestDealer, sealing_key};
+use support::test_server::TestServer;
+
+fn new_rules() -> pb::UpdateTableRequest {
+    pb::UpdateTableRequest { sit_players_out: true, ..update(settings(pb::RulesPreset::FullTilt), &["rules"]) }
+}
+
+fn sitting_out(table: &pb::Table) -> Vec<bool> {
+    table.players.iter().map(|player| player.sitting_out).collect()
+}
+
+#[tokio::test]
+async fn players_finish_their_hand_and_are_not_dealt_in_until_they_sit_in() {
+    let mut server = TestServer::with_table(pb::RulesPreset::Club, true).await;
+    let hand = server.deal().await;
+    let request = new_rules();
+
+    server.client.tables.update_table(request.clone()).await.expect("new terms");
+
+    assert_eq!(sitting_out(&server.table().await), [true; 3]);
+    assert_eq!(server.latest_hand().await.seq, hand.seq, "the dealer acts for nobody");
+    server.play_out(hand).await;
+    let refused = server.client.dealer.deal(deal(2)).await.expect_err("nobody has accepted the terms");
+    assert_eq!(razz_dealer::internal::client::reason(&refused), "NOT_ENOUGH_PLAYERS");
+
+    // A retry must not sit out those who have accepted in the meantime.
+    server.client.tables.sit_in(sit_in(2)).await.expect("accepted");
+    server.client.tables.update_table(request).await.expect("a retry");
+    assert_eq!(sitting_out(&server.table().await), [true, false, true]);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn tournament_players_are_not_sat_out_because_they_would_still_pay_antes() {
+    let db = TestDb::sqlite();
+    let dealer = TestDealer::open(&db, sealing_key(1)).await;
+    dealer.set_up_tournament("Cup", 2).await;
+    let mut server = TestServer::with_store(dealer.store.clone()).await;
+
+    let refused = server.client.tables.update_table(new_rules()).await.expect_err("a tournament");
+
+    assert_error(&refused, "InvalidArgument FIELD_INVALID");
+    assert!(refused.message().starts_with("sit_players_out: "), "{refused}");
+    assert_eq!(sitting_out(&server.table().await), [false; 2]);
+    server.stop().await;
+}
