@@ -252,7 +252,7 @@ impl Store for SqliteStore {
 
     async fn wallet_request(&self, wallet: &WalletKey, key: &RequestKey) -> Result<Option<ChainedRecord>, StoreError> {
         let sql = "SELECT * FROM wallet_records \
-                   WHERE wallet = ? AND actor = ? AND request_id = ? AND table_id IS NULL";
+                   WHERE player = ? AND actor = ? AND request_id = ? AND table_id IS NULL";
         let query = query_as(sql).bind(wallet.as_str()).bind(&key.actor).bind(&key.id);
         Ok(self.connection.lock().await.fetch_rows(query).await?.pop())
     }

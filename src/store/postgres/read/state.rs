@@ -143,7 +143,7 @@ pub(crate) fn table_request_query(table: TableId, actor: &str, id: &str) -> Type
 
 pub(crate) fn wallet_request_query(wallet: &WalletKey, actor: &str, id: &str) -> TypedQuery<RecordRow> {
     let sql = "SELECT seq, hash, bytes FROM wallet_records \
-               WHERE wallet = $1 AND actor = $2 AND request_id = $3 AND table_id IS NULL";
+               WHERE player = $1 AND actor = $2 AND request_id = $3 AND table_id IS NULL";
     sqlx::query_as(sql).bind(wallet.as_str().to_owned()).bind(actor.to_owned()).bind(id.to_owned())
 }
 

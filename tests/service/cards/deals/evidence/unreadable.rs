@@ -54,7 +54,7 @@ fn library_rejects_evidence_above_the_size_limit() {
     let padding = " ".repeat(MAX_FILE_BYTES + 1 - file.len());
 
     assert_eq!(verdict_name(file.clone() + &padding[1..], &[]), "UNCHECKED");
-    assert_eq!(verdict_name((file + &padding), &[]), "UNREADABLE");
+    assert_eq!(verdict_name(file + &padding, &[]), "UNREADABLE");
 }
 
 #[test]
