@@ -50,8 +50,8 @@ pub async fn reconcile_with_warnings(
     Ok(AuditWithWarnings { warnings, warning_count: report.coverage.warnings, result: report.into() })
 }
 
-/// Like [`reconcile_with_warnings`], but also accepts checkpoints and keys. If the store fails, the report contains the findings up
-/// to that point. If only one table was checked, the returned hash is that table's last hash.
+/// Like [`reconcile_with_warnings`], but also accepts checkpoints and keys. If the store fails, the report contains the
+/// findings up to that point. If only one table was checked, the returned hash is that table's last hash.
 pub async fn check(
     store: &dyn Store,
     scope: &Scope,

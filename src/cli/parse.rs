@@ -56,7 +56,7 @@ fn exit_with_errors(mut errors: Vec<clap::Error>, inputs: &InputFiles) -> ! {
     }
 
     let print = |line: &str| write_to_stderr(Level::ERROR, &format!("{line}\n"));
-    print(&format!("error: {} options are invalid:", errors.len()));
+    print(&format!("error: at least {} options are invalid:", errors.len()));
     for text in errors.iter().map(ToString::to_string) {
         // Keep only the first paragraph. The rest is the usage text or a pointer to `--help`.
         print(&format!("- {}", text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ")));

@@ -35,6 +35,8 @@ use crate::pb::table_service_client::TableServiceClient;
 use crate::pb::wallet_service_client::WalletServiceClient;
 use crate::pb::watch_service_client::WatchServiceClient;
 
+pub(crate) use tonic::Status;
+
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
 pub(crate) use calls::{Call, ListCall};

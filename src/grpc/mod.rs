@@ -7,6 +7,7 @@
 mod access;
 mod convert;
 pub(crate) mod echo;
+mod in_process;
 mod layers;
 mod methods;
 mod net;
@@ -22,6 +23,7 @@ pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_counts, audit_warnings,
     build_feed_response,
 };
+pub(crate) use in_process::serve_in_process;
 pub(crate) use internal::*;
 pub(crate) use layers::connect::json::read::{Members as JsonMembers, read_members as read_json_members};
 pub use layers::limits::{Allowance, Allowances};
@@ -29,7 +31,7 @@ pub(crate) use net::admission::max_connections_for;
 pub use net::tls::TlsFiles;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use server::{Server, serve_calls};
-pub(crate) use services::{Call, StaffClient, serve_in_process};
+pub(crate) use services::{Call, StaffClient};
 pub(crate) use site::PageServer;
 
 /// What the tests need beyond the public API.

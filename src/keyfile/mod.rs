@@ -147,10 +147,8 @@ pub(crate) fn from_text(name: &str, text: &str) -> Result<SealingKeys, KeyFileEr
 }
 
 fn parse(path: &Path, text: &[u8]) -> Result<SealingKeys, KeyFileError> {
-    let text = saved::read_text(text).map_err(|_| KeyFileError::Damaged {
-        path: path.to_owned(),
-        what: "expected text in UTF-8, or in UTF-16 with a byte order mark",
-    })?;
+    let text =
+        saved::read_text(text).map_err(|why| KeyFileError::Unreadable { path: path.to_owned(), source: why.into() })?;
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
     let mut keys = lines.map(|line| parse_line(path, line)).collect::<Result<Vec<_>, _>>()?.into_iter();
     let Some(current) = keys.next() else {

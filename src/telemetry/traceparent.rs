@@ -23,7 +23,11 @@ impl Caller {
         let headers = HashMap::from(headers.map(|(name, value)| (name.to_owned(), value.to_owned())));
 
         let context = TraceContextPropagator::new().extract_with_context(&Context::new(), &headers);
-        Some(context.span().span_context().clone()).filter(SpanContext::is_valid).map(Caller)
+        let caller = Some(context.span().span_context().clone()).filter(SpanContext::is_valid).map(Caller)?;
+
+        // The SDK also accepts short IDs and stray characters, but records must store only what the caller has sent.
+        let has_valid_length = parent.len() == 55 || (!parent.starts_with("00") && parent.get(55..56) == Some("-"));
+        (has_valid_length && parent.get(2..53) == caller.to_string().get(2..53)).then_some(caller)
     }
 
     pub(super) fn trace_id(&self) -> TraceId {
@@ -60,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn traceparent_parsing_keeps_the_ids_and_the_sampling_flag() {
+    fn traceparent_parsing_accepts_only_valid_headers() {
         // Each header is followed by the flags that are kept: only the bit for sampling.
         let good = [
             (format!("00-{TRACE}-{SPAN}-01"), "01"),
@@ -79,13 +83,17 @@ mod tests {
             String::new(),
             "x".repeat(55),
             "é".repeat(28),
+            format!("00-{TRACE}-{SPAN}-1"),
+            format!("00-{TRACE}-{SPAN}-01 "),
             format!("00-{TRACE}-{SPAN}-01-more"),
             format!("cc-{TRACE}-{SPAN}-01.more"),
             format!("ff-{TRACE}-{SPAN}-01"),
+            format!("0-{TRACE}-{SPAN}-010"),
             format!("00-{}-{SPAN}-01", TRACE.to_uppercase()),
             format!("00-{}-{SPAN}-01", zeros(32)),
             format!("00-{TRACE}-{}-01", zeros(16)),
             format!("00-{TRACE}-{SPAN}-0g"),
+            format!("00-+{}-{SPAN}-01", &TRACE[1..]),
             format!("00_{TRACE}_{SPAN}_01"),
             format!("00-{SPAN}-{TRACE}-01"),
             format!("00-{}-{SPAN}--01", &TRACE[1..]),

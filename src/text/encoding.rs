@@ -35,8 +35,16 @@ impl Decoded {
     ///
     /// # Errors
     /// If the file has zero bytes, or bytes that cannot be decoded.
-    pub fn strict(mut self) -> Result<String, NotText> {
+    pub fn strict(self) -> Result<String, NotText> {
         reject_zero_bytes(&self.text)?;
+        self.strict_with_zeros()
+    }
+
+    /// Like [`Decoded::strict`], for a file to which lines are appended. A crash can leave zeros in its torn line.
+    ///
+    /// # Errors
+    /// If the file has bytes that cannot be decoded.
+    pub fn strict_with_zeros(mut self) -> Result<String, NotText> {
         if self.has_undecodable_bytes {
             return Err(NotText("bytes of another encoding, such as Windows-1252"));
         }
@@ -44,7 +52,7 @@ impl Decoded {
     }
 }
 
-/// UTF-16 without its mark is valid UTF-8, so only this check can name the cause. No format of ours allows U+0000.
+/// UTF-16 without its mark is valid UTF-8, so only this check can name the cause.
 pub(crate) fn reject_zero_bytes(text: &str) -> Result<(), NotText> {
     if text.contains('\0') { Err(NotText("zero bytes, like UTF-16 without that mark")) } else { Ok(()) }
 }

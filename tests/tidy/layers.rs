@@ -13,7 +13,9 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ]),
     ("src/audit", &["data", "context", "checks", "replay", "run", "entry state"]),
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
-    ("src/grpc", &["methods", "net", "convert", "status", "access", "layers", "services", "server site", "echo"]),
+    ("src/grpc", &[
+        "methods", "net", "convert", "status", "access", "layers", "services", "in_process server site", "echo",
+    ]),
     ("src/console", &[
         "Access Console http steps verify", "assets context guard", "html suggestions", "cases layout", "forms pages",
         "routes",
@@ -28,7 +30,8 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ("src/store", &["interface", "shared", "postgres sqlite", "loss"]),
     ("src/store/interface", &[
         "error state", "confirmations deck_keys hand_lists log reports stamps webhooks writable",
-        "catch_up commit link", "staff", "suspension tournaments", "audit", "lists wallet_lists", "parts", "store", "confirm months",
+        "catch_up commit link", "staff", "suspension tournaments", "audit",
+        "lists wallet_lists", "parts", "store", "confirm months",
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",

@@ -121,7 +121,7 @@ impl Target {
         } else if self.tls.identity.is_some() {
             format!("needs a different --certificate, or a token in --token-file: {why}")
         } else {
-            format!("needs a token: add --token-file FILE, with a token {TOKEN_SOURCE_HINT}")
+            format!("needs a token: add --token-file FILE, with a token {TOKEN_SOURCE_HINT}. It answered: {why}")
         }
     }
 

@@ -94,3 +94,37 @@ impl HandFolder {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{HandFolder, Output};
+
+    const IDS: [&str; 2] = ["0198c0de-0000-7000-8000-000000000001", "0198c0de-0000-7000-8000-000000000002"];
+
+    #[test]
+    fn folder_gets_the_same_files_wherever_the_responses_are_split() {
+        let fields = "variant = 'FR'\nactions = [\n  'p1 f',\n]\n";
+        let text = IDS.map(|id| format!("[{id}]\n{fields}\n")).concat();
+
+        for at in (0..text.len()).step_by(7).chain([text.len() / 2 - 1, text.len() / 2]) {
+            let folder = tempfile::tempdir().expect("a folder");
+            let mut output = Output::Folder(HandFolder::new(folder.path()));
+            for part in [&text[..at], &text[at..]] {
+                output.append(part).expect("written");
+            }
+            output.publish().expect("published");
+
+            let files = IDS.map(|id| std::fs::read_to_string(folder.path().join(format!("{id}.phh"))).expect("a file"));
+            assert_eq!(files, [fields; 2], "split at {at}");
+        }
+    }
+
+    #[test]
+    fn service_cannot_choose_a_path() {
+        let folder = tempfile::tempdir().expect("a folder");
+
+        let refused = HandFolder::new(&folder.path().join("out")).append("[../hand]\nvariant = 'FR'\n\n");
+
+        assert!(refused.is_err_and(|error| error.to_string().contains("without its ID")));
+    }
+}

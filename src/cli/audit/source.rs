@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
-use tonic::Status;
 
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::deck_keys;
-use crate::client::{self, Address, Call, Client};
+use crate::client::{self, Address, Call, Client, Status};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks};
 use crate::evidence::Signer;

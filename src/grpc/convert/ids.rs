@@ -29,7 +29,7 @@ pub fn parse_traceparent(headers: &HeaderMap) -> Option<telemetry::Caller> {
     let mut given = headers.get_all("traceparent").iter();
     let (Some(only), None) = (given.next(), given.next()) else { return None };
     let state: Vec<&str> = headers.get_all("tracestate").iter().filter_map(|value| value.to_str().ok()).collect();
-    telemetry::Caller::read(only.to_str().ok()?, &state.join(","))
+    telemetry::Caller::read(only.to_str().ok()?.trim(), &state.join(","))
 }
 
 /// Parses a non-nil UUID. Only the canonical spelling is accepted, so that callers can compare IDs as strings.

@@ -3,7 +3,6 @@
 
 mod audit;
 mod dealer;
-mod direct;
 mod export;
 mod fairness;
 pub(super) mod health;
@@ -24,7 +23,6 @@ use std::sync::Arc;
 
 use tonic::service::Routes;
 
-pub(crate) use direct::serve_in_process;
 pub(crate) use staff_client::{Call, StaffClient};
 
 use super::access::RevocationPoller;

@@ -225,9 +225,6 @@ fn detect_other_format(text: &str) -> Option<Problem> {
     if text.lines().any(|line| line.trim_start().starts_with("variant")) {
         return None;
     }
-    if text.contains('\0') {
-        return Some(Problem::NotReadable("it contains binary data".to_owned()));
-    }
     POKER_SITE_PHRASES.iter().any(|word| text.contains(word)).then(|| other_format_error("the text of a poker site"))
 }
 

@@ -95,3 +95,9 @@ pub trait LogStore: Send + Sync {
     /// subject is a hand.
     async fn load_subject_records(&self, subjects: &[Subject]) -> Result<Vec<Option<LinkedRecord>>, StoreError>;
 }
+
+/// Converts a number to a query parameter, saturating at `i64::MAX`. No stored number is that large, so the result is
+/// unaffected.
+pub(in crate::store) fn to_bigint(number: u64) -> i64 {
+    i64::try_from(number).unwrap_or(i64::MAX)
+}

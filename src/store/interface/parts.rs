@@ -5,6 +5,7 @@ use super::audit::reports::ReportAudit;
 use super::audit::rows::RowAudit;
 use super::audit::schema::SchemaAudit;
 use super::catch_up::CatchUp;
+use super::hand_lists::MonthlyPartitions;
 use super::link::{Heartbeat, Link};
 use super::log::LogStore;
 use super::reports::ReportStore;
@@ -13,7 +14,6 @@ use super::stamps::StampStore;
 use super::tournaments::ClockStore;
 use super::wallet_lists::WalletLists;
 use super::webhooks::WebhookStore;
-use crate::store::hand_lists::MonthlyPartitions;
 
 /// The parts of a store. Each kind of data other than records has its own small trait. Only what SQLite lacks is
 /// optional, so that no check can be skipped because its part is missing.

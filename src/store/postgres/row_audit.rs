@@ -5,10 +5,9 @@ use sqlx::query_as;
 
 use super::PostgresStore;
 use crate::store::interface::audit::rows::{RepeatedLeaf, RowAudit};
-use crate::store::interface::tournaments::StoredClock;
+use crate::store::interface::tournaments::{ClockKey, StoredClock};
 use crate::store::interface::{Row, StoreError};
 use crate::store::shared::tournaments::{build_clock_page_query, decode_clock_page};
-use crate::store::tournaments::ClockKey;
 
 const KEYS_OUT_OF_RANGE: &str = "\
     SELECT 'leaves with a negative index', count(*) FROM tlog_leaves WHERE n < 0 \

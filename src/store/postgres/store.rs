@@ -13,9 +13,8 @@ use super::values::{decode_record, decode_tip, uuid};
 use super::{PostgresStore, schema};
 use crate::ledger::{HandId, Seq, TableId, WalletKey};
 use crate::record::{ChainedRecord, Micros, Tip};
-use crate::store::hand_lists::MonthlyPartitions;
 use crate::store::interface::audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
-use crate::store::interface::hand_lists::group_by_hand;
+use crate::store::interface::hand_lists::{MonthlyPartitions, group_by_hand};
 use crate::store::interface::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
     ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,

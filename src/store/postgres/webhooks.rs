@@ -10,8 +10,8 @@ use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use crate::evidence::Head;
 use crate::store::interface::StoreError;
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
-use crate::store::shared::log::to_bigint;
 use crate::store::shared::webhooks::decode_webhook;
 
 /// Builds a query with the webhook's name bound to `$1` and the lease holder's ID bound to `$2`.

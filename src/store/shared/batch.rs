@@ -154,7 +154,7 @@ mod tests {
     use super::{PendingCommit, Reply, submit_commit, take_next_batch};
     use crate::ledger::{HandId, Seq};
     use crate::record::{ChainedRecord, Hash};
-    use crate::store::{Act, Commit, Epoch, StoreError};
+    use crate::store::interface::{Act, Commit, Epoch, StoreError};
     use crate::telemetry::Step;
     use crate::world::Stopwatch;
 

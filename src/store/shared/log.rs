@@ -48,12 +48,6 @@ pub(in crate::store) fn decode_linked_records(
     Ok(records)
 }
 
-/// Converts a number to a query parameter, saturating at `i64::MAX`. No stored number is that large, so the result is
-/// unaffected.
-pub(in crate::store) fn to_bigint(number: u64) -> i64 {
-    i64::try_from(number).unwrap_or(i64::MAX)
-}
-
 fn decode_number(stored: i64) -> Result<u64, StoreError> {
     u64::try_from(stored).map_err(|_| StoreError::Corrupt(format!("the number {stored} in the log is negative")))
 }

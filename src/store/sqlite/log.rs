@@ -11,8 +11,9 @@ use super::connection::begin_write;
 use super::error::to_store_error;
 use super::rows::EPOCH;
 use crate::evidence::{Subject, Subtree};
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
-use crate::store::shared::log::{decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint};
+use crate::store::shared::log::{decode_leaves, decode_linked_records, decode_state, decode_subtrees};
 
 #[async_trait]
 impl LogStore for SqliteStore {

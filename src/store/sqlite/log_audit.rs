@@ -12,8 +12,9 @@ use super::SqliteStore;
 use super::audit_reads::CurrencyTotal;
 use crate::ledger::{HandId, TableId};
 use crate::store::interface::audit::log::{HandColumns, TableColumns};
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
-use crate::store::shared::log::{decode_leaves, to_bigint};
+use crate::store::shared::log::decode_leaves;
 use crate::store::shared::log_audit::{ENDS_FROM, decode_known_leaves};
 
 /// Selects leaves by key. The key expression must match that of the index `tlog_keys`.

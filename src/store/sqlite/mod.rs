@@ -90,8 +90,8 @@ impl SqliteStore {
     ///
     /// # Errors
     /// Returns `Held` if another process is writing to the file, `NewerFormat` if a newer version wrote it, `Unusable`
-    /// if it predates 0.1.0, `ForeignDatabase` or `Unrecognised` if it is not ours, and `Unreachable` if it cannot be read
-    /// or created.
+    /// if it predates 0.1.0, `ForeignDatabase` or `Unrecognised` if it is not ours, and `Unreachable` if it cannot be
+    /// read or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
         SqliteStore::from_connection(Box::pin(Connection::open_writer(path)).await?).await
     }

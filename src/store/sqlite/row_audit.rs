@@ -5,10 +5,9 @@ use sqlx::query_as;
 
 use super::SqliteStore;
 use crate::store::interface::audit::rows::{RepeatedLeaf, RowAudit};
-use crate::store::interface::tournaments::StoredClock;
+use crate::store::interface::tournaments::{ClockKey, StoredClock};
 use crate::store::interface::{Row, StoreError};
 use crate::store::shared::tournaments::{build_clock_page_query, decode_clock_page};
-use crate::store::tournaments::ClockKey;
 
 const FIRST_SCHEMA_WITH_CLOCKS: i64 = 18;
 const FIRST_SCHEMA_WITH_STOPS: i64 = 22;

@@ -8,8 +8,8 @@ use sqlx::query_as;
 use super::SqliteStore;
 use crate::evidence::Head;
 use crate::store::interface::StoreError;
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
-use crate::store::shared::log::to_bigint;
 use crate::store::shared::webhooks::decode_webhook;
 
 #[async_trait]

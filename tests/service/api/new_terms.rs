@@ -41,11 +41,17 @@ async fn tournament_players_are_not_sat_out_because_they_would_still_pay_antes()
     let dealer = TestDealer::open(&db, sealing_key(1)).await;
     dealer.set_up_tournament("Cup", 2).await;
     let mut server = TestServer::with_store(dealer.store.clone()).await;
+    let table_id = support::test_dealer::TABLE.to_string();
 
-    let refused = server.client.tables.update_table(new_rules()).await.expect_err("a tournament");
+    let refused = server
+        .client
+        .tables
+        .update_table(pb::UpdateTableRequest { table_id, ..new_rules() })
+        .await
+        .expect_err("a tournament");
 
     assert_error(&refused, "InvalidArgument FIELD_INVALID");
     assert!(refused.message().starts_with("sit_players_out: "), "{refused}");
-    assert_eq!(sitting_out(&server.table().await), [false; 2]);
+    assert!(dealer.table().await.state.seats.iter().all(|(_, seat)| seat.as_ref().is_none_or(|it| !it.sitting_out)));
     server.stop().await;
 }

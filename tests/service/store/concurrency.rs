@@ -107,7 +107,7 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
                 2 => (model.withdraw(1, &id, MORE_THAN_BALANCE), Err(StoreError::BalanceTooLow)),
                 3 => (model.add_chips(1, &id, MORE_THAN_BALANCE), Err(StoreError::BalanceTooLow)),
                 4 => (model.sit_out(1, "create"), Err(StoreError::DuplicateRequest)),
-                5 => (with_extra_chip(model.void(&id)), Err(StoreError::Corrupt(String::new()))),
+                5 => (with_extra_chip(model.void(&id)), Err(StoreError::RejectedChange(String::new()))),
                 _ => (with_stale_seq(model.act(&id)), Err(StoreError::Conflict)),
             };
             let store = Arc::clone(&store);
@@ -116,8 +116,10 @@ pub(super) async fn rejected_commit_does_not_affect_concurrent_commits(store: Sh
         }
 
         for (number, outcome, commit, expected) in sent.join_all().await {
-            let both_corrupt =
-                matches!((&outcome, &expected), (Err(StoreError::Corrupt(_)), Err(StoreError::Corrupt(_))));
+            let both_corrupt = matches!(
+                (&outcome, &expected),
+                (Err(StoreError::RejectedChange(_)), Err(StoreError::RejectedChange(_)))
+            );
             assert!(
                 both_corrupt || outcome == expected,
                 "table {number} in round {round}: {outcome:?}, not {expected:?}"

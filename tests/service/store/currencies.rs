@@ -83,7 +83,7 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
             change.currency = currency(other);
 
             let error = assert_rejected(&*store, &model, Commit::Table(change)).await;
-            assert!(matches!(&error, StoreError::Corrupt(why) if why.contains("currency")), "{error:?}");
+            assert!(matches!(&error, StoreError::RejectedChange(why) if why.contains("currency")), "{error:?}");
         }
     }
 }

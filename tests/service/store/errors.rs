@@ -71,11 +71,13 @@ async fn only_damage_is_called_damage() {
         let is_unstorable_text = ["22021", "22P05"].contains(&code);
         let is_violation = ["23502", "23514", "RZ001"].contains(&code);
         assert_eq!(error.to_string().contains("damaged"), is_damage, "{code}: {error}");
-        assert_eq!(matches!(error, StoreError::Corrupt(_)), is_damage || is_violation, "{code}: {error}");
+        assert_eq!(matches!(error, StoreError::Corrupt(_)), is_damage, "{code}: {error}");
+        assert_eq!(matches!(error, StoreError::RejectedChange(_)), is_violation, "{code}: {error}");
+        assert_eq!(matches!(error, StoreError::UnstorableText(_)), is_unstorable_text, "{code}: {error}");
         assert!(!(is_unstorable_text && error.is_outage()), "{code}: {error}");
         let is_unusable = UNUSABLE.split(' ').any(|unusable| unusable == code);
         let is_transient = !(is_damage || is_violation || is_unusable);
-        assert_eq!(matches!(error, StoreError::Unusable(_)), is_unusable, "{code}: {error}");
+        assert_eq!(matches!(error, StoreError::Unusable(_)), is_unusable && !is_unstorable_text, "{code}: {error}");
         assert_eq!(matches!(error, StoreError::Unreachable(_)), is_transient, "{code}: {error}");
         assert!(error.to_string().contains("the cause"), "{code}: {error}");
         for (_, advice) in ADVICE {

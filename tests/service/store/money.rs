@@ -101,7 +101,7 @@ pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
 
     for (what, commit) in unbalanced {
         let error = assert_rejected(&*store, &model, commit).await;
-        assert!(matches!(error, StoreError::Corrupt(_)), "{what}: {error:?}");
+        assert!(matches!(error, StoreError::RejectedChange(_)), "{what}: {error:?}");
         assert!(!error.to_string().contains("damaged"), "{what}: {error}");
     }
 
@@ -123,7 +123,7 @@ pub(super) async fn cash_out_to_another_players_wallet_is_rejected(store: Shared
 
     let error = assert_rejected(&*store, &model, Commit::Table(theft)).await;
 
-    assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
+    assert!(matches!(error, StoreError::RejectedChange(_)), "{error:?}");
     let (_, thief) = store.wallet(&support::wallet_key("p3-of-1")).await.expect("a wallet");
     assert_eq!(thief.balance, 100);
 }

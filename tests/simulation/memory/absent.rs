@@ -1,5 +1,5 @@
-//! The parts that the simulation leaves out. Its rooms have no reports, no webhooks and no SQL schema, so an audit finds
-//! nothing in them. Any other call fails the test.
+//! The parts that the simulation leaves out. Its rooms have no reports, no webhooks and no SQL schema, so an audit
+//! finds nothing in them. Any other call fails the test.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -26,10 +26,10 @@ use super::MemoryStore;
 
 /// Implements a part whose methods each return the value after `=`, or else panic.
 macro_rules! fixed_answers {
-    ($part:ident { $($name:ident($($parameter:ty),*) -> $output:ty $(= $answer:expr)?;)* $(+ { $($other:item)* })? }) => {
+    ($part:ident { $($name:ident($($input:ty),*) -> $output:ty $(= $answer:expr)?;)* $(+ { $($other:item)* })? }) => {
         #[async_trait::async_trait]
         impl $part for MemoryStore {
-            $(async fn $name(&self, $(_: $parameter),*) -> Result<$output, StoreError> {
+            $(async fn $name(&self, $(_: $input),*) -> Result<$output, StoreError> {
                 Ok(None$(.or(Some($answer)))?.expect(concat!("the simulation has no ", stringify!($name))))
             })*
             $($($other)*)?

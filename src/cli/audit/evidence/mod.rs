@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use anyhow::Context;
 use tokio::time::sleep;
-use tonic::Status;
 use uuid::Uuid;
 
 use super::opening::OpeningArgs;
@@ -20,6 +19,7 @@ use crate::cli::args::{held_database, log_keys, parse_player};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
+use crate::client::Status;
 use crate::config::{DatabaseUrl, LogKeysConfig, WitnessConfig};
 use crate::dealer::DealerError;
 use crate::engine::PlayerId;

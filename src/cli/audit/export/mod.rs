@@ -50,7 +50,8 @@ you add --time-zone. On a machine that is not on UTC, --day requires --time-zone
 
 The output can also be a pipe or a device. A file is written as .razz-dealer-*.part in the same folder, and renamed when
 it is complete, so an interrupted export leaves no file. Only a crash or SIGKILL leaves a partial file, which you can
-delete. A hand that is damaged, or whose deck key is missing, is reported on standard error and skipped.
+delete. A hand that is damaged, or whose deck key is missing, is skipped. Standard error names up to 80 such hands,
+and gives their number and the first cause.
 
 Exit codes: 0 all hands were written, 2 wrong usage, the file already exists, or a hand cannot be read, 3 the service or
 the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
@@ -185,7 +186,11 @@ async fn export(args: &ExportArgs, source: &HandSource, request: pb::ExportHands
         let Some(ids) = client::error_info_value(&status, "hand_ids") else { return Err(source.explain(status)) };
         for id in ids.split(',') {
             warn(&format!("hand {id} is left out"));
-            counts.damaged += 1;
+        }
+        // The error lists only the first IDs.
+        counts.damaged = client::error_info_value(&status, "count").and_then(|count| count.parse().ok()).unwrap_or(1);
+        if counts.damaged > ids.split(',').count() {
+            warn(&format!("{} hands in all are left out", counts.damaged));
         }
         warn(&format_error_chain(&source.explain(status)));
     }

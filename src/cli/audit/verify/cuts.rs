@@ -21,8 +21,9 @@ pub(in crate::cli) fn read_receipts(paths: &[PathBuf]) -> anyhow::Result<Receipt
     let mut receipts = Receipts::default();
     for path in paths {
         let bytes = input::read_file_with_limit(path, MAX_KIB).map_err(|error| error.to_string());
-        let added = bytes
-            .and_then(|bytes| receipts.add_file(&encoding::decode(&bytes).strict().map_err(|why| why.to_string())?));
+        let added = bytes.and_then(|bytes| {
+            receipts.add_file(&encoding::decode(&bytes).strict_with_zeros().map_err(|why| why.to_string())?)
+        });
         added.map_err(|why| {
             anyhow!("{}", escape_for_terminal(&format!("receipts {}: {}", path.display(), truncate_error(&why))))
         })?;

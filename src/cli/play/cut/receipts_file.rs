@@ -17,7 +17,7 @@ use crate::text::encoding;
 pub(super) fn load_or_create(path: &Path, cutter: &mut Cutter) -> anyhow::Result<()> {
     ensure!(path.metadata().ok().is_none_or(|found| found.is_file()), "the path is not a regular file");
     OpenOptions::new().append(true).create(true).open(path)?;
-    let text = encoding::decode(&input::read_file_with_limit(path, MAX_KIB)?).strict()?;
+    let text = encoding::decode(&input::read_file_with_limit(path, MAX_KIB)?).strict_with_zeros()?;
     cutter.load_receipts(&text).map_err(anyhow::Error::msg)?;
     if text.is_empty() {
         sync_parent_folder(&path.canonicalize()?)?;

@@ -4,8 +4,8 @@ use async_trait::async_trait;
 
 use crate::engine::{Currency, PlayerId};
 use crate::store::interface::error::StoreError;
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{HandRow, SeatRow, Stamp, Sum, SumKey, rows};
-use crate::store::shared::log::to_bigint;
 
 /// Reads pages of report rows, ordered by primary key.
 #[async_trait]

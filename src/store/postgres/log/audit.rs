@@ -9,11 +9,12 @@ use sqlx::types::Uuid;
 
 use crate::ledger::{HandId, TableId};
 use crate::store::interface::audit::log::{HandColumns, TableColumns};
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::{KnownLeaf, LogAudit, SealedDeck, StoreError, StoredLeaf, Total};
 use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
-use crate::store::shared::log::{decode_leaves, to_bigint};
+use crate::store::shared::log::decode_leaves;
 use crate::store::shared::log_audit::{ENDS_FROM, decode_known_leaves};
 
 const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < \

@@ -11,10 +11,9 @@ use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use super::values::uuid;
 use crate::evidence::{Subject, Subtree};
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::{HeadUpdate, LinkedRecord, LogStore, StoreError, StoredLeaf, StoredLog};
-use crate::store::shared::log::{
-    LinkedRow, decode_leaves, decode_linked_records, decode_state, decode_subtrees, to_bigint,
-};
+use crate::store::shared::log::{LinkedRow, decode_leaves, decode_linked_records, decode_state, decode_subtrees};
 
 #[async_trait]
 impl LogStore for PostgresStore {

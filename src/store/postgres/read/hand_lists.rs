@@ -18,12 +18,12 @@ use super::lists::clamp_time;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::Micros;
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::{HandEnd, HandQuery, StoreError};
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::waits;
 use crate::store::postgres::values::uuid;
 use crate::store::shared::hand_search::{self, HandAttributes, HandIndexes, ScanResult, TableKey};
-use crate::store::shared::log::to_bigint;
 
 /// How far back the first pass of a search reaches: about two months, in microseconds.
 const RECENT_MICROS: i64 = 60 * 24 * 60 * 60 * 1_000_000;

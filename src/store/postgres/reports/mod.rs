@@ -17,11 +17,11 @@ use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
 use crate::store::interface::StoreError;
+use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{
     Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
     TransferSumQuery, WalletSum, rows, saturating_i64,
 };
-use crate::store::shared::log::to_bigint;
 
 #[async_trait]
 impl ReportStore for PostgresStore {

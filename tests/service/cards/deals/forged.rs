@@ -102,13 +102,14 @@ async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn hand_with_a_swapped_number_or_without_its_deck_shows_no_cards() {
-    let swap = "UPDATE hands SET number = number + 10 WHERE number < 3; UPDATE hands SET number = 13 - number WHERE number > 10";
+    let swap = "UPDATE hands SET number = number + 10 WHERE number < 3; \
+                UPDATE hands SET number = 13 - number WHERE number > 10";
     let db = TestDb::sqlite();
     let mut dealer = TestDealer::with_table(&db, settings(), 2).await;
-    let first = dealer.play_hand().await.id;
     for _ in 0..2 {
         dealer.play_hand().await;
     }
+    let open = dealer.deal().await.id;
     dealer.close().await;
 
     db.tamper(swap).await;
@@ -117,9 +118,9 @@ async fn hand_with_a_swapped_number_or_without_its_deck_shows_no_cards() {
     assert!(matches!(&opened, Err(DealerError::Corrupt(why)) if why.contains("its records disagree")), "{opened:?}");
     dealer.close().await;
 
-    db.tamper("DELETE FROM hands WHERE number < 3").await;
+    db.tamper("DELETE FROM hands WHERE number = 3").await;
     let dealer = TestDealer::open(&db, sealing_key(1)).await;
-    let shown = dealer.dealer.hand(first, &viewer(1)).await;
+    let shown = dealer.dealer.hand(open, &viewer(1)).await;
     assert!(
         matches!(&shown, Err(DealerError::DeckUnreadable { why, .. }) if why == "it is not in the database"),
         "{shown:?}"

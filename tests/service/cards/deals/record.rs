@@ -215,13 +215,14 @@ async fn check_proofs_for_all_viewers(dealer: &TestDealer, number: u64) {
 async fn open_deck_is_published_if_the_hand_is_settled_by_its_deal() {
     let db = TestDb::sqlite();
     let stakes = Stakes::new(chips(500), chips(600), chips(2_000)).expect("stakes");
-    let all_in_by_ante = Settings { stakes, open_decks: true, settle_after_ms: 0, ..settings() };
+    let rules = HouseRules { open_all_in_hands: true, ..settings().rules };
+    let all_in_by_ante = Settings { open_decks: true, settle_after_ms: 0, ..Settings::new(stakes, rules) };
     let dealer = TestDealer::with_table(&db, all_in_by_ante, 2).await;
 
     dealer.deal().await;
 
     let records = dealer.hand_records(1).await;
-    assert!(matches!(&records[..], [only] if only.proof.deck.is_some()), "{records:#?}");
+    assert!(records.iter().map(|record| record.proof.deck.is_some()).eq([false, true]), "{records:#?}");
     dealer.close().await;
     db.reconcile().await;
 }

@@ -1,6 +1,7 @@
 //! Checks that an unreadable hand is reported, and does not prevent the export of other hands.
 
 use razz_dealer::internal::client::{error_info_value, reason};
+use razz_dealer::internal::dealer::TableRequest;
 use razz_dealer::internal::engine::{Action, Settings};
 use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
@@ -64,6 +65,12 @@ async fn export_skips_and_reports_bad_hands(db: &TestDb) {
     let serve = db.serve();
     let address = serve.addr().to_string();
     assert_eq!(formats.map(|format| export(["--connect", &address], format, &format!("{format}-asked"))), read);
+    std::fs::create_dir(folder.path().join("asked")).expect("a folder");
+    export(["--connect", &address], "phh", "asked");
+    for name in ids.iter().map(|id| format!("{id}.phh")) {
+        let [direct, asked] = ["", "asked"].map(|inner| std::fs::read(folder.path().join(inner).join(&name)).ok());
+        assert_eq!(direct, asked);
+    }
 
     // A hand that has lost only its last records is still listed, as far as it is stored.
     let listed = run(&["hands", "--connect", &address]);
@@ -182,4 +189,25 @@ async fn export_with_missing_key_leaves_no_file() {
 
     assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
     assert!(file_names(folder.path()).is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn export_counts_the_hands_that_it_cannot_name() {
+    let db = TestDb::sqlite();
+    let dealer = TestDealer::with_table(&db, settings(), 2).await;
+    for hand in 1..=81 {
+        dealer.deal().await;
+        dealer.play(TableRequest::Void { hand, reason: "a test".into() }).await.expect("voided");
+    }
+    dealer.close().await;
+
+    // There is no key file, so the player's cards cannot be read.
+    let ended = run(&["export", "--database", &db.url(), "--as-player", "p1", "--format", "json", "--out", "-"]);
+
+    assert_eq!(ended.code, Some(2), "{}", ended.err);
+    assert!(
+        ended.err.contains("81 hands in all are left out") && ended.err.contains("add --key-file"),
+        "{}",
+        ended.err
+    );
 }

@@ -63,7 +63,7 @@ fn hand_with_twenty_thousand_raises_is_accepted() {
 fn replay_rejects_endless_input() {
     // Each case has the start of the input, the text that then repeats, and the error.
     let cases = [
-        ("", "\0", "line 1: the file cannot be read: it contains binary data"),
+        ("", "\0", "line 1: the file cannot be read: expected text in UTF-8"),
         ("", "a", "line 1: the hand is too large"),
         ("", "y\n", "line 1: the hand is too large"),
         ("[1]\n_x = '", "a", "(the rest of the file was not read)"),

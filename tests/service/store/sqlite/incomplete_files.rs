@@ -153,6 +153,5 @@ async fn foreign_file_is_not_called_cut_off() {
 
     let error = SqliteStore::open_existing(&path).await.err();
 
-    let is_foreign = |why: &str| why.starts_with("it is not a database of this service. If it was loaded");
-    assert!(matches!(&error, Some(StoreError::Corrupt(why)) if is_foreign(why)), "{error:?}");
+    assert_eq!(error, Some(StoreError::ForeignDatabase));
 }

@@ -153,31 +153,31 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
 #[tokio::test]
 async fn corrupt_or_foreign_database_cannot_be_opened() {
     let (folder, path) = temp_db_path();
-    let assert_corrupt = |error: StoreError| {
-        assert!(matches!(error, StoreError::Corrupt(_)), "{error:?}");
+    let assert_refused = |error: StoreError| {
+        assert!(matches!(error, StoreError::Unrecognised(_) | StoreError::ForeignDatabase), "{error:?}");
         assert!(!error.to_string().contains("damaged"), "{error}");
     };
 
     std::fs::write(&path, "Dear diary, today I was dealt the wheel.".repeat(100)).expect("written");
-    assert_corrupt(open_error(&path).await);
+    assert_refused(open_error(&path).await);
 
     let foreign = folder.path().join("foreign.db");
     std::fs::write(&foreign, "").expect("written");
     let mut conn = raw_connection(&foreign).await;
     run_sql(&mut conn, "CREATE TABLE recipes (name TEXT)").await.expect("somebody's table");
     conn.close().await.expect("closed");
-    assert_corrupt(open_error(&foreign).await);
+    assert_refused(open_error(&foreign).await);
 
     let changed = folder.path().join("changed.db");
     populate(&changed).await;
     let mut conn = raw_connection(&changed).await;
     run_sql(&mut conn, "UPDATE _sqlx_migrations SET checksum = x'00'").await.expect("changed");
     conn.close().await.expect("closed");
-    assert_corrupt(open_error(&changed).await);
+    assert_refused(open_error(&changed).await);
 
     let empty = folder.path().join("empty.db");
     std::fs::write(&empty, "").expect("written");
-    assert_corrupt(SqliteStore::open_existing(&empty).await.err().expect("an error"));
+    assert_refused(SqliteStore::open_existing(&empty).await.err().expect("an error"));
     assert_eq!(std::fs::read(&empty).expect("the file"), b"", "the file was changed");
 
     let nowhere = open_error(&folder.path().join("no/such/folder/razz.db")).await;

@@ -10,7 +10,7 @@ use tokio::io::{DuplexStream, duplex};
 use tonic::codegen::http::Request;
 use tower::ServiceExt;
 
-use super::build_routes;
+use super::services::build_routes;
 use crate::dealer::Dealer;
 use crate::grpc::access::{Callers, RevocationPoller};
 use crate::identity::Caller;
