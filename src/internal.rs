@@ -1,7 +1,8 @@
 //! The crate's modules, with what its own program, tests and benchmarks need beyond the public API. Anything here can
 //! change in any release.
 
-pub use {clap, jsonwebtoken};
+pub use clap;
+pub use jsonwebtoken;
 
 pub use crate::pb;
 

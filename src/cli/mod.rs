@@ -31,18 +31,17 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
 
-use anyhow::Context;
-use clap::{Parser, Subcommand};
-
-use crate::{os, telemetry};
-
 pub use admin::{config, health, keys, recover, tokens, void};
+use anyhow::Context;
 pub use audit::{cards, export, proof, reconcile, show, verify};
+use clap::{Parser, Subcommand};
 pub use exit::{CLEAN, FINDING, UNAVAILABLE, UNUSABLE, exit_code};
 pub use lab::{load, replay, rng_report};
 pub use output::{format_error_chain, print_final_error};
 pub use parse::parse;
 pub use play::{bots, demo, watch};
+
+use crate::{os, telemetry};
 
 /// The command line of `razz-dealer`.
 #[derive(Debug, Parser)]

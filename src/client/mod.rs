@@ -17,8 +17,20 @@ use std::convert::Infallible;
 use std::future::ready;
 use std::time::Duration;
 
+pub use address::{Address, Tls};
+pub use bearer::Bearer;
+pub(crate) use calls::{Call, ListCall};
+pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
+pub(crate) use errors::{CallError, explain_connection_loss, is_connection_loss, is_unavailable, status_message};
+pub(crate) use follow::{EventTimes, follow_times};
 use hyper_util::rt::TokioIo;
+pub(crate) use internal::*;
+pub(crate) use pager::Pager;
+pub(crate) use pool::{Lease, Pool};
+pub(crate) use problem::{InvalidField, Problem, ProblemKind};
+pub(crate) use request::{FailedCall, SuccessfulCall};
 use tokio::io::DuplexStream;
+pub(crate) use tonic::Status;
 use tonic::client::Grpc;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
@@ -34,20 +46,6 @@ use crate::pb::staff_service_client::StaffServiceClient;
 use crate::pb::table_service_client::TableServiceClient;
 use crate::pb::wallet_service_client::WalletServiceClient;
 use crate::pb::watch_service_client::WatchServiceClient;
-
-pub(crate) use tonic::Status;
-
-pub use address::{Address, Tls};
-pub use bearer::Bearer;
-pub(crate) use calls::{Call, ListCall};
-pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
-pub(crate) use errors::{CallError, explain_connection_loss, is_connection_loss, is_unavailable, status_message};
-pub(crate) use follow::{EventTimes, follow_times};
-pub(crate) use internal::*;
-pub(crate) use pager::Pager;
-pub(crate) use pool::{Lease, Pool};
-pub(crate) use problem::{InvalidField, Problem, ProblemKind};
-pub(crate) use request::{FailedCall, SuccessfulCall};
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {

@@ -12,10 +12,6 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
-use url::Url;
-
-use crate::os::PATH_LIST_SEPARATOR;
-
 pub use database_url::{DatabaseUrl, DatabaseUrlError, PostgresUrl, without_password};
 pub(crate) use file::load_file;
 pub use file::{ConfigFileError, FileOption, read_file};
@@ -23,7 +19,10 @@ pub(crate) use identity::parse_audience;
 pub use identity::{IdentityConfig, TlsConfig, TokenConfig};
 pub use limits::LimitsConfig;
 pub use proxy::ProxyConfig;
+use url::Url;
 pub use webhooks::WebhooksConfig;
+
+use crate::os::PATH_LIST_SEPARATOR;
 
 /// The database that `serve` uses if none is given.
 pub(crate) const DEFAULT_DATABASE: &str = "sqlite:razz-dealer.db";

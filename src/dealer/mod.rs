@@ -27,8 +27,6 @@ mod watch;
 
 use std::sync::Arc;
 
-use tokio::sync::OwnedSemaphorePermit;
-
 pub(crate) use cancel::run_to_completion;
 pub(crate) use command::{DeckRequest, Rights};
 pub(crate) use error::{InvalidField, InvalidFields};
@@ -40,6 +38,7 @@ pub(crate) use query::{
 };
 pub(crate) use state::{CacheSize, Script, TableCopy};
 pub use state::{Decks, ScriptedDecks};
+use tokio::sync::OwnedSemaphorePermit;
 pub(crate) use turn::TurnClock;
 pub(crate) use view::{CutWait, WalletResponse};
 pub(crate) use watch::HandUpdate;

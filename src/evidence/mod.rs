@@ -18,9 +18,8 @@ pub(crate) mod receipts;
 pub(crate) mod saved;
 pub mod tree;
 
-pub use check::verdict_name;
-pub use check::verdict_with_warnings;
 pub(crate) use check::{CheckedHand, Deal, Failure, LogPosition, SealedCards, TrustedInputs, UNCUT_CAVEAT};
+pub use check::{verdict_name, verdict_with_warnings};
 pub use checkpoint::Checkpoint;
 pub(crate) use cross_check::{Contradiction, CrossCheck};
 pub use file::Evidence;

@@ -12,16 +12,15 @@ mod request_hashes;
 
 use std::fmt;
 
-use crate::engine::{Card, Chips, Event, TableEvent, TableState};
-use crate::ledger::{HandId, TableId, Transfer, WalletKey};
-use crate::sha256::sha256;
-
-pub use crate::engine::Micros;
-pub use crate::ledger::Seq;
-
 pub use decode::{InvalidRecordField, RecordError};
 pub(crate) use format::Record;
 pub(crate) use request_hashes::{SEIZURE_REFERENCE, payment_hash, request_hash, seizure_hash, seizure_staff_hash};
+
+pub use crate::engine::Micros;
+use crate::engine::{Card, Chips, Event, TableEvent, TableState};
+pub use crate::ledger::Seq;
+use crate::ledger::{HandId, TableId, Transfer, WalletKey};
+use crate::sha256::sha256;
 
 /// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
 pub const FORMAT: u32 = 5;

@@ -21,21 +21,20 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use parking_lot::Mutex;
-use tokio::sync::watch;
-
 pub use error::LogError;
+use hold::Guard;
+use parking_lot::Mutex;
 pub use proofs::LatestCheckpoint;
 pub use release::{keys_for_checkpoint, keys_for_release, keys_for_store, release_time, verifiers_for_releases};
 pub(crate) use successor::VerifiedLog;
 pub(crate) use tile::RecentTiles;
 pub(crate) use tiles::Tiles;
+use tokio::sync::watch;
 pub use turn::Progress;
 
 use crate::evidence::{Checkpoint, Head, Signer, Verifier};
 use crate::store::{LogStore, Store, StoreError};
 use crate::world::Stopwatch;
-use hold::Guard;
 
 /// One process's handle to a database's signed log.
 pub struct Log {

@@ -15,11 +15,10 @@ use razz_dealer::internal::lab::players::Dice;
 use razz_dealer::internal::ledger::TransferKind;
 use razz_dealer::internal::record::{HandRecord, WalletRecord};
 use razz_dealer::pb;
-use support::command;
 use support::test_dealer::{TestDb, player};
 use support::test_server::TestServer;
 use support::wait::eventually;
-use support::wallet_of;
+use support::{command, wallet_of};
 
 use crate::fleet::STEP;
 use crate::memory::{Data, MemoryStore};

@@ -34,17 +34,16 @@ use std::rc::Rc;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use caller::Caller;
+use fleet::{Fleet, STEP};
 use razz_dealer::internal::engine::Currency;
 use razz_dealer::internal::evidence::verdict_with_warnings;
 use razz_dealer::internal::fairness::Root;
 use razz_dealer::internal::lab::players::Dice;
 use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use support::forger;
-use tokio::task::{JoinSet, LocalSet};
-
-use caller::Caller;
-use fleet::{Fleet, STEP};
 use tables::TABLES;
+use tokio::task::{JoinSet, LocalSet};
 
 /// The number of records that one run writes. The next run uses the next seed.
 const RECORDS_PER_RUN: u64 = 20_000;

@@ -2,8 +2,7 @@
 
 use std::fmt::Display;
 
-use crate::audit::data::AuditWarning;
-use crate::audit::data::{Coverage, Finding, FindingLocation, LogFinding, Report, WarningKind, Witness};
+use crate::audit::data::{AuditWarning, Coverage, Finding, FindingLocation, LogFinding, Report, WarningKind, Witness};
 use crate::record::{ChainedRecord, Stream, Tip};
 use crate::replay::InvalidRecord;
 use crate::store::StoreError;

@@ -4,6 +4,7 @@ mod jobs;
 
 use std::mem::take;
 
+use jobs::{Job, JobResults, Runner, count_streams};
 use parking_lot::Mutex;
 
 use super::checks::books::replayed::ReplayedBooks;
@@ -24,7 +25,6 @@ use super::replay::table::check_single_table;
 use crate::ledger::TableId;
 use crate::record::Hash;
 use crate::store::{StoreError, StoredLog};
-use jobs::{Job, JobResults, Runner, count_streams};
 
 #[derive(Default)]
 pub struct FinishedAudit {

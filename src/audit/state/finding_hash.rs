@@ -4,8 +4,7 @@
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
-use crate::engine::Currency;
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::ledger::{PlayerResult, TableId, WalletKey};
 use crate::pb::{self, FindingType};
 use crate::record::{ChainedRecord, Seq};

@@ -1,7 +1,15 @@
 //! The format of the state file. It consists of JSON lines: the first is a header, and the last is a checksum.
 
-use super::history::ReportedWarnings;
-use super::history::State;
+use std::collections::BTreeMap;
+use std::io::Read;
+use std::str::Lines;
+
+use anyhow::{anyhow, ensure};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use super::history::{ReportedWarnings, State};
 use super::run::HouseIdentity;
 use super::saved_findings::SavedFinding;
 use crate::audit::context::Extent;
@@ -12,13 +20,6 @@ use crate::audit::data::{
 use crate::evidence::{Frontier, TreeHash};
 use crate::ledger::{TableId, WalletKey};
 use crate::text::encoding;
-use anyhow::{anyhow, ensure};
-use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
-use std::collections::BTreeMap;
-use std::io::Read;
-use std::str::Lines;
-use uuid::Uuid;
 
 /// A line of the state file. Only the formats of `Table` and `Wallet` may change between versions, because `--full`
 /// must be able to read all other lines, whichever version wrote them.

@@ -6,8 +6,7 @@ use anyhow::Context;
 
 use crate::cli::args::database::postgres_settings;
 use crate::cli::output::warn;
-use crate::client::{Address, Client, FailedCall};
-use crate::client::{Call, Pager};
+use crate::client::{Address, Call, Client, FailedCall, Pager};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::bots::is_bot;
 use crate::lab::load::is_load_player;

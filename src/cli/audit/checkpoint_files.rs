@@ -1,8 +1,7 @@
 //! Finds and reads saved checkpoints. A checkpoint file is recognised by its content, whatever its name.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use anyhow::anyhow;
 

@@ -3,11 +3,11 @@
 
 pub(super) mod viewer;
 
+use viewer::{CardVisibility, Viewer};
+
 use super::hand::betting::Legal;
-use super::hand::event::Action;
-use super::hand::event::{Award, Street};
-use super::hand::opening::DealtIn;
-use super::hand::opening::Settings;
+use super::hand::event::{Action, Award, Street};
+use super::hand::opening::{DealtIn, Settings};
 use super::hand::player::{Player, ShowdownStatus};
 use super::hand::{Due, Hand, Outcome};
 use super::pots::Pot;
@@ -19,7 +19,6 @@ use super::values::low::{Low, low_in_words};
 use super::values::player_id::PlayerId;
 use super::values::player_name::PlayerName;
 use super::values::seat::Seat;
-use viewer::{CardVisibility, Viewer};
 
 /// How far a hand has progressed: playing, played out, settled or voided.
 #[derive(Clone, PartialEq, Eq, Debug)]

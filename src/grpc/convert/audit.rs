@@ -2,8 +2,7 @@
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
 use super::ids::parse_table_id;
-use crate::audit::AuditWarning;
-use crate::audit::{Coverage, Finding, FindingLocation, Progress, Report, Scope, WarningKind, Witness};
+use crate::audit::{AuditWarning, Coverage, Finding, FindingLocation, Progress, Report, Scope, WarningKind, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::pb;
 

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::fields::{BadRequest, invalid_field};
-use crate::dealer::InvalidField;
-use crate::dealer::Script;
+use crate::dealer::{InvalidField, Script};
 use crate::engine::{Card, Deck, Seat};
 use crate::pb;
 

@@ -11,8 +11,7 @@ use super::new_settings::check_update;
 use super::settings::parse_settings;
 use super::table_changes::SETTINGS_DESCRIPTOR;
 use super::tournament::stakes_not_allowed_error;
-use crate::dealer::InvalidField;
-use crate::dealer::SettingsUpdate;
+use crate::dealer::{InvalidField, SettingsUpdate};
 use crate::engine::{HouseRules, TableSettings};
 use crate::pb::{self, Coded};
 

@@ -21,9 +21,8 @@ mod watch;
 
 use std::sync::Arc;
 
-use tonic::service::Routes;
-
 pub(crate) use staff_client::{Call, StaffClient};
+use tonic::service::Routes;
 
 use super::access::RevocationPoller;
 use super::net::memory::MAX_REQUEST_BYTES;

@@ -7,8 +7,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use crate::audit::AuditWarning;
-use crate::audit::{self, Progress, Report, Scope};
+use crate::audit::{self, AuditWarning, Progress, Report, Scope};
 use crate::dealer::{Dealer, DealerError};
 use crate::grpc::convert::audit_coverage::AuditInputs;
 use crate::grpc::{convert, status};

@@ -15,7 +15,8 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
-use tonic_types::pb::{BadRequest as WrongFields, ErrorInfo, RetryInfo, bad_request::FieldViolation};
+use tonic_types::pb::bad_request::FieldViolation;
+use tonic_types::pb::{BadRequest as WrongFields, ErrorInfo, RetryInfo};
 
 pub(super) use self::dealer::wallet_changed;
 use super::convert::{self, BadRequest};

@@ -12,8 +12,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::report::{ReasonCounts, count_reason, latency_json, latency_text, new_latency_histogram, reasons_text};
-use crate::client::{Address, Client, EventTimes, FailedCall, follow_times};
-use crate::client::{Call, Pager};
+use crate::client::{Address, Call, Client, EventTimes, FailedCall, Pager, follow_times};
 use crate::pb;
 use crate::world::World;
 

@@ -16,11 +16,11 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::client::legacy::connect::proxy::Tunnel;
 use hyper_util::client::legacy::{Builder, Client, ResponseFuture};
 use hyper_util::rt::TokioExecutor;
+pub(crate) use proxy::Proxy;
 use tokio_rustls::rustls::{self, ClientConfig, RootCertStore};
 use url::Url;
 
 use crate::network::trust::{SIGNATURE_ADVICE, Verifier, crypto_provider};
-pub(crate) use proxy::Proxy;
 
 /// The `User-Agent` header. Some firewalls reject requests that have none.
 const USER_AGENT_VALUE: &str = concat!(env!("CARGO_PKG_NAME"), "/", env!("CARGO_PKG_VERSION"));

@@ -6,11 +6,10 @@ mod rules;
 
 use std::net::Ipv6Addr;
 
-use percent_encoding::percent_decode_str;
-use url::form_urlencoded;
-
 pub(crate) use parameters::Parameters;
+use percent_encoding::percent_decode_str;
 pub(crate) use rules::is_secret;
+use url::form_urlencoded;
 
 /// Keywords that distinguish a connection string from a file path.
 const CONNECTION_KEYWORDS: [&str; 7] = ["password=", "passwd=", "pwd=", "host=", "server=", "user=", "dbname="];

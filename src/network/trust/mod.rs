@@ -10,10 +10,9 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tokio_rustls::rustls::RootCertStore;
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
+pub(crate) use verifier::Verifier;
 
 use crate::os::input;
-
-pub(crate) use verifier::Verifier;
 
 /// The advice for a certificate whose signature OpenSSL can verify but rustls cannot.
 pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or SHA-384, and an RSA, P-256 or \

@@ -1,6 +1,5 @@
 //! Verifies a server's certificate against the given roots, and no others.
 
-use super::crypto_provider;
 use std::sync::Arc;
 
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, ServerName, TrustAnchor, UnixTime};
@@ -13,6 +12,8 @@ use x509_cert::Certificate;
 use x509_cert::der::{Decode, Encode};
 use x509_cert::ext::pkix::{ExtendedKeyUsage, NameConstraints, SubjectAltName};
 use x509_cert::spki::ObjectIdentifier;
+
+use super::crypto_provider;
 
 pub(super) const NO_ROOTS: &str =
     "this system has no root certificates: install them, or set SSL_CERT_FILE to a PEM file";

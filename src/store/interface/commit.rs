@@ -1,8 +1,7 @@
 //! The effects of commands, in the form in which the store commits them.
 
-use std::sync::Arc;
-
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::deck_keys::SealedDeck;
 use super::state::LatestHand;

@@ -35,24 +35,18 @@ mod write;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use tokio::sync::Semaphore;
-use tokio::task::AbortHandle;
-
 pub(crate) use internal::*;
 pub(crate) use migrate::old_dealers::wait_for_old_dealers;
 pub(crate) use migrate::{UpgradeOutcome, check_database_is_suitable, upgrade_database_schema};
 pub use settings::PostgresSettings;
+use tokio::sync::Semaphore;
+use tokio::task::AbortHandle;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
     pub use super::migrate::{Migrated, migrate};
 }
 
-use crate::ledger::{HandId, TableId, WalletKey};
-use crate::record::Micros;
-use crate::store::interface::StoreError;
-use crate::store::interface::staff::StaffQuery;
-use crate::world::Stopwatch;
 use catch_up::ProgressQueue;
 use clock::Clock;
 use error::Failure;
@@ -62,6 +56,12 @@ use link::shares::PoolShares;
 use migrate::AlteredSchema;
 use notify::Notifier;
 use write::Writers;
+
+use crate::ledger::{HandId, TableId, WalletKey};
+use crate::record::Micros;
+use crate::store::interface::StoreError;
+use crate::store::interface::staff::StaffQuery;
+use crate::world::Stopwatch;
 
 /// Returns a warning for each setting in the URLs or the environment that is ignored.
 pub(crate) fn url_warnings(settings: &PostgresSettings) -> BTreeSet<String> {

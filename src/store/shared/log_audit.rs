@@ -1,8 +1,9 @@
 //! The SQL and the rows with which an audit reads the log and the copied columns.
 
-use crate::store::interface::audit::log::{HandColumns, KnownLeaf, TableColumns};
 use sqlx::types::Uuid;
 use sqlx::{ColumnIndex, Decode, FromRow, Row, Type};
+
+use crate::store::interface::audit::log::{HandColumns, KnownLeaf, TableColumns};
 
 /// The query for [`LogAudit::hands_from_end_number`]. The limit is in the subquery, because Postgres would otherwise
 /// read all later results for each page.

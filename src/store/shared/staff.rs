@@ -1,9 +1,10 @@
 //! The SQL for staff records, and the decoding of their rows.
 
+use sqlx::AssertSqlSafe;
+
 use crate::record::Micros;
 use crate::store::interface::StoreError;
 use crate::store::interface::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest};
-use sqlx::AssertSqlSafe;
 
 pub(in crate::store) const ADD_PENDING: &str = "INSERT INTO pending_suspensions (player) VALUES ($1)";
 pub(in crate::store) const SELECT_PENDING: &str =

@@ -1,9 +1,10 @@
 //! The SQL for tournament clocks, and the decoding of their rows.
 
+use sqlx::AssertSqlSafe;
+
 use crate::engine::{ClockHold, Currency, Micros, Stops, TournamentClock, TournamentKey};
 use crate::store::interface::tournaments::{ClockChange, ClockKey, StoredClock};
 use crate::store::interface::{Row, StoreError};
-use sqlx::AssertSqlSafe;
 
 /// Records a heartbeat. The parameters are the time and [`TournamentClock::MAX_GAP`]. The first condition repeats the
 /// partial index's condition, so that the index is used.

@@ -1,9 +1,10 @@
 //! Decodes the row of a webhook.
 
+use std::time::Duration;
+
 use crate::evidence::{Head, TreeHash};
 use crate::store::interface::StoreError;
 use crate::store::interface::webhooks::StoredWebhook;
-use std::time::Duration;
 
 /// The cap on durations read from the database, about thirty years. A cap is needed because a damaged timestamp can be
 /// infinite.

@@ -39,10 +39,17 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_trait::async_trait;
+pub(crate) use backup::{BackupSummary, back_up};
+use connection::Connection;
+pub(crate) use file::{JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
+pub(crate) use lock::has_writer;
+pub(crate) use read_only::has_foreign_wal;
+use rows::{EPOCH, idle_duration};
 use sqlx::query::QueryAs;
 use sqlx::sqlite::{SqliteArguments, SqliteRow};
 use sqlx::{FromRow, Sqlite, query_as};
 use tokio::sync::{Mutex, mpsc};
+use types::to_integer;
 
 use super::interface::{
     Commit, Epoch, ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row, SealedDeck,
@@ -53,13 +60,6 @@ use crate::ledger::{HandId, TableId, WalletKey};
 use crate::os::{self, TempFolder};
 use crate::record::{ChainedRecord, Hash, Micros, Seq, Tip};
 use crate::world::World;
-pub(crate) use backup::{BackupSummary, back_up};
-use connection::Connection;
-pub(crate) use file::{JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
-pub(crate) use lock::has_writer;
-pub(crate) use read_only::has_foreign_wal;
-use rows::{EPOCH, idle_duration};
-use types::to_integer;
 
 /// How often a slow read checks whether it has been cancelled, in steps of SQLite's virtual machine.
 const STEPS_PER_CANCEL_CHECK: i32 = 100_000;

@@ -1,11 +1,10 @@
 //! Tests that need access to the store's private connections.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::time::timeout;
-
 use sqlx::{query_as, raw_sql};
+use tokio::time::timeout;
 
 use super::SqliteStore;
 use crate::ledger::HandId;

@@ -10,10 +10,9 @@ mod records;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use tokio::sync::watch;
-
 pub(crate) use check::{Content, Fault};
 pub(crate) use records::read_leaf_contents;
+use tokio::sync::watch;
 
 use super::tiles::Tiles;
 use super::{HashedHead, Log, LogError};

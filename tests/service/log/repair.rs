@@ -3,11 +3,10 @@
 
 use razz_dealer::internal::evidence::{Leaf, Signer};
 use razz_dealer::internal::tlog::{Log, LogError};
-use support::command;
 use support::database::{run, tamper};
 use support::test_dealer::{TestDb, TestDealer, chips, context, player, sealing_key};
-use support::wallet_of;
 use support::witness::{KEY, start_log};
+use support::{command, wallet_of};
 
 support::on_both_stores!(log_repair_requires_key_with_new_name);
 

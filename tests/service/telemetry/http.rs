@@ -12,6 +12,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use prost::Message;
+use razz_dealer::internal::trust::crypto_provider;
 use support::collector::Collector;
 use support::command::{ServeProcess, free_address};
 use support::http2::Stream;
@@ -24,7 +25,6 @@ use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
 use super::tls::self_signed_certificate;
 use super::variables::{received_signals, run_once, serve_with};
-use razz_dealer::internal::trust::crypto_provider;
 
 #[derive(Clone, Default)]
 struct HttpCollector {

@@ -14,6 +14,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+pub use audited_log::AuditedLog;
+pub use data::Data;
+use data::{HandRow, TableRow};
 use razz_dealer::audit::AuditResult;
 use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq, Tip};
@@ -22,10 +25,6 @@ use razz_dealer::internal::store::{
     Position, Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer,
     StoredWallet, TransferQuery,
 };
-
-pub use audited_log::AuditedLog;
-pub use data::Data;
-use data::{HandRow, TableRow};
 
 /// An in-memory implementation of `Store`.
 #[derive(Default)]

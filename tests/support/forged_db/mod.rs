@@ -16,7 +16,6 @@ use razz_dealer::internal::record::{
     ChainedRecord, HandRecord, HandStart, Hash, Micros, Origin, Proof, Stream, TableRecord, Tip, WalletRecord,
 };
 use razz_dealer::internal::replay::PlayedWallet;
-
 pub use sql::Dialect;
 
 use crate::model::{chips, settings};

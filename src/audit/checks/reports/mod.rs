@@ -7,6 +7,7 @@
 mod comparison;
 mod days;
 
+use comparison::Comparison;
 use parking_lot::Mutex;
 
 use super::log::sequence::LeafPosition;
@@ -18,7 +19,6 @@ use crate::store::audit::reports::ReportAudit;
 use crate::store::reports::{Batch, ReportStore};
 use crate::store::{Parts, StoreError};
 use crate::tlog::{LogError, RecentTiles, Tiles, feed};
-use comparison::Comparison;
 
 /// The advice that ends every finding about the reports.
 pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-dealer report rebuild`";

@@ -18,6 +18,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use clap::ArgGroup;
 use jiff::Timestamp;
+use stop::StopArgs;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::times::Time;
@@ -31,7 +32,6 @@ use crate::record::Micros;
 use crate::store::Store;
 use crate::tlog::hold::Witness;
 use crate::world::World;
-use stop::StopArgs;
 
 /// The caller in the records that this command writes.
 const CALLER: &str = "recover";

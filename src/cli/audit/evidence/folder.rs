@@ -5,7 +5,8 @@ use std::path::Path;
 
 use anyhow::Context;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use tokio::time::{error::Elapsed, sleep, timeout};
+use tokio::time::error::Elapsed;
+use tokio::time::{sleep, timeout};
 
 use super::without_receipt::{PlayedHand, report_hands_without_receipt};
 use super::{EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, sign_or_wait_for_evidence};

@@ -1,9 +1,10 @@
 //! The form behind each button at a table.
 
+use maud::{Markup, html};
+
 use crate::console::context::PageContext;
 use crate::console::html::widgets::hidden_input;
 use crate::pb;
-use maud::{Markup, html};
 
 pub fn submit_path(table_id: &str) -> String {
     format!("/tables/{table_id}/play")

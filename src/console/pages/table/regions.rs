@@ -1,5 +1,7 @@
 //! The regions of a table's page, which its live stream renders again after each change.
 
+use maud::{Markup, html};
+
 use super::buy_in::{self, Funds, OfferKind};
 use super::facts::{hand_in_progress, has_free_seat, is_open, paused_level};
 use super::{action_bar, form, heading, own_seats};
@@ -10,7 +12,6 @@ use crate::console::http::url;
 use crate::console::pages::staff;
 use crate::identity::Role;
 use crate::pb;
-use maud::{Markup, html};
 
 /// The parts of the page that update with the table. If a region is empty, the page keeps its previous content.
 pub struct Regions {

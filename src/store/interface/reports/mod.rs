@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
+pub use slice::{Selection, Slice};
 
 use super::error::StoreError;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::{HandId, Seq, TableId, WalletKey};
-pub use slice::{Selection, Slice};
 
 /// The position in the log up to which the reports are complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

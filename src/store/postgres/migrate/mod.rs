@@ -8,8 +8,10 @@ mod suitability;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use repair::Repairs;
 use sqlx::migrate::{MigrateError, Migrator};
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use suitability::DatabaseFacts;
 
 use super::error::{Failure, Refusal};
 use super::link::heartbeat::connect_to_primary;
@@ -22,8 +24,6 @@ use super::settings::PostgresSettings;
 use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::require_complete_schema;
 use crate::store::shared::migrations;
-use repair::Repairs;
-use suitability::DatabaseFacts;
 
 static MIGRATIONS: LazyLock<Migrator> = LazyLock::new(|| migrations::postgres_migrator(&[]));
 

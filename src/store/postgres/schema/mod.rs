@@ -13,6 +13,8 @@ pub(super) mod scan;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+pub(super) use expected::table_names;
+use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns};
 use sqlx::query_as;
 
 use super::error::Refusal;
@@ -22,8 +24,6 @@ use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::{MissingKey, SchemaComparison};
 use crate::store::shared::migrations;
 use crate::store::shared::schema::{describe_unknown_trigger, hash_definition};
-pub(super) use expected::table_names;
-use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns};
 
 pub(super) async fn read_missing_keys_if_allowed(pool: &Arc<Pool>) -> Result<Vec<MissingKey>, StoreError> {
     let Some(indexes) = pool.read_unless(Refusal::MissingPrivilege, ReadMode::Catalog, keys::indexes_query).await?

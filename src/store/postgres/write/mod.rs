@@ -11,6 +11,7 @@ use std::sync::Arc;
 use parking_lot::RwLock;
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinHandle;
+use writer::WriterKind;
 
 use crate::store::interface::{Commit, Epoch, StoreError};
 use crate::store::postgres::link::condition::Need;
@@ -18,7 +19,6 @@ use crate::store::postgres::link::connection::WriterConnection;
 use crate::store::postgres::link::pool::Pool;
 use crate::store::postgres::link::servers::Servers;
 use crate::store::shared::batch::{CommitResult, PendingCommit, QUEUE_CAPACITY, submit_commit};
-use writer::WriterKind;
 
 struct Queues {
     acts: mpsc::Sender<PendingCommit>,

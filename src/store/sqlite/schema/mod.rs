@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use partial_indexes::PartialIndex;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection as _, query_as};
 use tokio::sync::Mutex;
@@ -19,7 +20,6 @@ use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
 use crate::store::shared::migrations;
 use crate::store::shared::schema::{describe_unknown_trigger, hash_definition};
-use partial_indexes::PartialIndex;
 
 /// Names are compared in lower case, because SQLite ignores their case.
 const SELECT_OBJECTS: &str =

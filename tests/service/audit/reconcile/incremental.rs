@@ -10,9 +10,8 @@ use support::database::{Cluster, run};
 use support::fleet::Fleet;
 use support::forged_db::{Operation, Step, table_id};
 use support::model::{BuildCommit, Model, chips, player, seat};
-use support::on_both_stores;
 use support::test_dealer::TestDb;
-use support::wallet_of;
+use support::{on_both_stores, wallet_of};
 
 use super::owner::{DbOwner, history, signer};
 

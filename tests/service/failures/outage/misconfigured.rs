@@ -3,11 +3,10 @@
 
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
-use support::command;
 use support::database::{Database, run, url};
 use support::pooler::Pooler;
 use support::test_dealer::player;
-use support::wallet_of;
+use support::{command, wallet_of};
 
 const EXIT_MISCONFIGURED: i32 = 2;
 const EXIT_UNREACHABLE: i32 = 3;

@@ -5,10 +5,9 @@ use std::sync::Arc;
 
 use razz_dealer::internal::dealer::{SettingsUpdate, TableRequest};
 use razz_dealer::internal::engine::{Action, PlayerId, PlayerName, Settings, TableCommand, TableSettings, Viewer};
-use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, chips, context, player, sealing_key, settings};
 use support::wait::eventually;
-use support::wallet_of;
+use support::{on_both_stores, wallet_of};
 
 use super::export_text;
 

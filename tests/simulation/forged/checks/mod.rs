@@ -10,11 +10,11 @@ mod staff;
 
 use razz_dealer::internal::record::{HandRecord, TableRecord, WalletRecord};
 use razz_dealer::internal::store::{StoredRecord, StoredTransfer};
+use script::{Script, Step};
 use support::wallet_of;
 
 use crate::clock::room::{TABLE, player};
 use crate::memory::Data;
-use script::{Script, Step};
 
 // Durations are in microseconds.
 const SECOND: i64 = 1_000_000;

@@ -4,9 +4,8 @@
 //! a number before checking for a fraction. Its errors do not say which field is wrong. This module therefore walks
 //! through the objects itself, and passes only single values to `prost-reflect`.
 
-use std::fmt;
 use std::iter::once;
-use std::slice;
+use std::{fmt, slice};
 
 use prost::Message;
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value};

@@ -13,6 +13,8 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use address::Address;
+use credentials::{CredentialSources, Credentials};
 use parking_lot::Mutex;
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
 use sqlx::{Connection as _, PgConnection};
@@ -24,8 +26,6 @@ use crate::os;
 use crate::store::interface::StoreError;
 use crate::store::postgres::error::ConnectError;
 use crate::store::postgres::settings::PostgresSettings;
-use address::Address;
-use credentials::{CredentialSources, Credentials};
 
 /// The minimum `connect_timeout`. libpq raises shorter values to this.
 const MIN_CONNECT_TIMEOUT: Duration = Duration::from_secs(2);

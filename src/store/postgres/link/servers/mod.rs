@@ -12,11 +12,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+pub(crate) use connect::Deadline;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::timeout;
-
-pub(crate) use connect::Deadline;
 
 use super::budget::SessionBudget;
 use super::condition::{Condition, Need, Observation};
