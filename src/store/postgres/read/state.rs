@@ -132,7 +132,7 @@ pub(crate) type WalletRow = (i64, Option<i32>, Option<Vec<u8>>, Option<i64>);
 
 pub(crate) fn wallet_query(wallet: &WalletKey) -> TypedQuery<WalletRow> {
     let sql = "SELECT (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint, seq, hash, balance \
-               FROM (SELECT) AS always LEFT JOIN wallets ON wallet = $1";
+               FROM (SELECT) AS always LEFT JOIN wallets ON player = $1";
     sqlx::query_as(sql).bind(wallet.as_str().to_owned())
 }
 
