@@ -10,7 +10,7 @@ use tokio::io::{DuplexStream, duplex};
 use tonic::codegen::http::Request;
 use tower::ServiceExt;
 
-use super::services::build_routes;
+use super::services::build_api_routes;
 use crate::dealer::Dealer;
 use crate::grpc::access::{Callers, RevocationPoller};
 use crate::identity::Caller;
@@ -18,11 +18,11 @@ use crate::identity::Caller;
 const BUFFER_BYTES: usize = 256 * 1024;
 
 /// Returns a function that opens a connection to the dealer's services. No other process can reach them.
-pub(crate) fn serve_in_process(dealer: &Arc<Dealer>) -> anyhow::Result<impl Fn() -> DuplexStream + Send + use<>> {
+pub(crate) fn serve_in_process(dealer: &Arc<Dealer>) -> impl Fn() -> DuplexStream + Send + use<> {
     let revocations = RevocationPoller::new(Arc::clone(dealer), Arc::new(Callers::anybody()));
-    let routes = build_routes(dealer, Arc::new(revocations))?.prepare();
+    let routes = build_api_routes(dealer, Arc::new(revocations)).prepare();
 
-    Ok(move || {
+    move || {
         let service = routes.clone().map_request(|mut request: Request<hyper::body::Incoming>| {
             request.extensions_mut().insert(Arc::new(Caller::anybody()));
             request
@@ -33,5 +33,5 @@ pub(crate) fn serve_in_process(dealer: &Arc<Dealer>) -> anyhow::Result<impl Fn()
             http2::Builder::new(TokioExecutor::new()).serve_connection(server, TowerToHyperService::new(service)),
         );
         client
-    })
+    }
 }

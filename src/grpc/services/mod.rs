@@ -40,9 +40,10 @@ use crate::pb::staff_service_server::StaffServiceServer;
 use crate::pb::table_service_server::TableServiceServer;
 use crate::pb::wallet_service_server::WalletServiceServer;
 
+const LIMIT: usize = MAX_REQUEST_BYTES;
+
 /// Builds the routes of all services, including reflection but without health checks.
 pub(super) fn build_routes(dealer: &Arc<Dealer>, revocations: Arc<RevocationPoller>) -> anyhow::Result<Routes> {
-    const LIMIT: usize = MAX_REQUEST_BYTES;
     let reflection = || {
         let builder = tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(pb::FILE_DESCRIPTOR_SET)
@@ -56,6 +57,13 @@ pub(super) fn build_routes(dealer: &Arc<Dealer>, revocations: Arc<RevocationPoll
         }
     };
 
+    Ok(build_api_routes(dealer, revocations)
+        .add_service(reflection().build_v1()?.max_decoding_message_size(LIMIT))
+        .add_service(reflection().build_v1alpha()?.max_decoding_message_size(LIMIT)))
+}
+
+/// Like [`build_routes`], but without reflection, whose descriptors take longer to read than a short command runs.
+pub(super) fn build_api_routes(dealer: &Arc<Dealer>, revocations: Arc<RevocationPoller>) -> Routes {
     let shared = || Arc::clone(dealer);
     let staff = staff::StaffApi { dealer: shared(), revocations };
     let mut routes = Routes::default();
@@ -64,9 +72,7 @@ pub(super) fn build_routes(dealer: &Arc<Dealer>, revocations: Arc<RevocationPoll
             .add_service(SandboxServiceServer::new(sandbox::SandboxApi(shared())).max_decoding_message_size(LIMIT));
     }
 
-    Ok(routes
-        .add_service(reflection().build_v1()?.max_decoding_message_size(LIMIT))
-        .add_service(reflection().build_v1alpha()?.max_decoding_message_size(LIMIT))
+    routes
         .add_service(DealerServiceServer::new(dealer::DealerApi(shared())).max_decoding_message_size(LIMIT))
         .add_service(TableServiceServer::new(table::TableApi(shared())).max_decoding_message_size(LIMIT))
         .add_service(AuditServiceServer::new(audit::AuditApi(shared())).max_decoding_message_size(LIMIT))
@@ -77,5 +83,5 @@ pub(super) fn build_routes(dealer: &Arc<Dealer>, revocations: Arc<RevocationPoll
         .add_service(WalletServiceServer::new(wallet::WalletApi(shared())).max_decoding_message_size(LIMIT))
         .add_service(ServerServiceServer::new(server::ServerApi(shared())).max_decoding_message_size(LIMIT))
         .add_service(StaffServiceServer::new(staff).max_decoding_message_size(LIMIT))
-        .add_service(watch::WatchApi(shared())))
+        .add_service(watch::WatchApi(shared()))
 }
