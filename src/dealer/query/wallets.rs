@@ -8,7 +8,6 @@ use crate::ledger::{Seq, TableId, WalletKey};
 use crate::record::{PLATFORM, Tip};
 use crate::store::{
     PlayerTransferQuery, RequestKey, StoredTransfer, TransferCursor, TransferQuery, TransferScope, WalletFilter,
-    WalletLists,
 };
 
 #[doc(hidden)]

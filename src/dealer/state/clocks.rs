@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use super::State;
 use crate::engine::{Micros, TableState, TournamentKey};
 use crate::store::StoreError;
-use crate::store::tournaments::{ClockStore, StoredClock};
+use crate::store::tournaments::StoredClock;
 
 #[derive(Default)]
 pub(crate) struct ActiveClocks(Mutex<BTreeMap<TournamentKey, StoredClock>>);

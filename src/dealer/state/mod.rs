@@ -38,7 +38,7 @@ pub(super) use turn_fairness::{MAX_LAG, MAX_STALL, QueueWait, TurnFairness};
 
 use super::limits::{Limits, Permits};
 use crate::fairness::SealingKeys;
-use crate::store::staff::{StaffQuery, StaffRecord, StaffStore};
+use crate::store::staff::{StaffQuery, StaffRecord};
 use crate::store::{Epoch, Store, StoreError};
 use crate::tlog::hold::Guard;
 use crate::world::World;

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use super::verdict::{Comparison, Hold, LogFacts, Served, compare, judge};
 use super::witness::{Witness, has_lost, read_first_leaf};
 use crate::evidence::Head;
-use crate::store::stamps::{Instance, StampStore, Stamps};
+use crate::store::stamps::{Instance, Stamps};
 use crate::store::{Epoch, Store, StoreError};
 use crate::world::Stopwatch;
 

@@ -21,9 +21,9 @@ use razz_dealer::audit::AuditResult;
 use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq, Tip};
 use razz_dealer::internal::store::{
-    CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, LogStore, OpenHand, OpenHandTotals, Parts,
-    Position, Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer,
-    StoredWallet, TransferQuery,
+    CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Parts, Position,
+    Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
+    TransferQuery,
 };
 
 /// An in-memory implementation of `Store`.

@@ -8,7 +8,7 @@ use razz_dealer::internal::store::staff::{
     PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore,
 };
 use razz_dealer::internal::store::suspension::{SuspensionCheck, SuspensionVerdict};
-use razz_dealer::internal::store::tournaments::{ClockChange, ClockStore};
+use razz_dealer::internal::store::tournaments::ClockChange;
 use razz_dealer::internal::store::{Commit, Epoch, NewTransfer, StoreError};
 
 use super::{Data, MemoryStore, page};

@@ -7,7 +7,6 @@ use anyhow::{bail, ensure};
 
 use crate::cli::exit::CLEAN;
 use crate::store::Store;
-use crate::store::stamps::StampStore;
 use crate::tlog::hold::{Guard, Hold, Witness};
 
 /// The first schema whose dealers obey a hold.

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
-use sha2::Digest;
 
 use crate::audit::Extent;
 use crate::audit::state::{self, State};

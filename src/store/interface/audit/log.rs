@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use sqlx::ColumnIndex;
 use sqlx::types::Uuid;
 
 use super::records::Total;

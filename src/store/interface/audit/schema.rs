@@ -4,7 +4,6 @@
 //! unique key, the same records give other books. Checking the schema once is simpler than hardening every query.
 
 use async_trait::async_trait;
-use sha2::Digest;
 
 use crate::store::interface::error::StoreError;
 
