@@ -33,6 +33,7 @@ pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use server::{Server, serve_calls};
 pub(crate) use services::{Call, StaffClient};
 pub(crate) use site::PageServer;
+pub(crate) use status::dealer::NEEDS_OPERATOR;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {

@@ -130,6 +130,10 @@ impl HandSource {
             }
             (Location::Database { url, .. }, "DECK_UNREADABLE") => anyhow!(status)
                 .context(format!("database {url}: reading hidden cards requires this database's key in --key-file")),
+            // Drop the status, whose code would make the exit code advise a retry.
+            (Location::Database { url, .. }, _) if status.metadata().contains_key(grpc::NEEDS_OPERATOR) => {
+                anyhow!("database {url}: {}", status.message())
+            }
             (Location::Database { url, .. }, _) => anyhow!(status).context(format!("database {url}")),
         }
     }

@@ -32,8 +32,25 @@ impl From<DealerError> for Status {
             // Hide the details from the caller. The operator finds them in the log.
             INTERNAL_ERROR_MESSAGE.clone_into(&mut message);
         }
-        parts.into_status(message)
+
+        let mut status = parts.into_status(message);
+        if needs_operator(&error) {
+            status.metadata_mut().insert(NEEDS_OPERATOR, 1.into());
+        }
+        status
     }
+}
+
+/// Marks an `UNAVAILABLE` that this dealer would repeat until an operator acts. Other dealers may still succeed, so
+/// only a command that has opened the database itself reads it.
+pub(crate) const NEEDS_OPERATOR: &str = "razz-needs-operator";
+
+const fn needs_operator(error: &DealerError) -> bool {
+    use StoreError::{NewerFormat, NotMigrated, Unusable};
+    matches!(
+        error,
+        DealerError::FormatTooNew(_) | DealerError::Store(Unusable(_) | NotMigrated { .. } | NewerFormat { .. })
+    )
 }
 
 /// Returns the error for a payment whose `expected_seq` differs from that of `wallet`.

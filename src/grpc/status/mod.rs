@@ -3,7 +3,7 @@
 //! to retry.
 
 pub(super) mod access;
-mod dealer;
+pub(super) mod dealer;
 mod outages;
 pub(super) mod rejection;
 
