@@ -32,9 +32,16 @@ pub(crate) fn read_raw_file(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     read_file_with_limit(path.as_ref(), MAX_KIB)
 }
 
-/// Reads a text file with keys, passwords or certificates. See [`decode_parts`].
+/// Reads a text file with keys or certificates. See [`decode_parts`].
 pub(crate) fn read_and_decode_file(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
     decode_parts(&Zeroizing::new(read_raw_file(path)?))
+}
+
+/// Reads a password file. One that cannot be decoded is returned unchanged, because a password can have any bytes.
+pub(crate) fn read_passwords(path: &Path) -> io::Result<Vec<u8>> {
+    let bytes = Zeroizing::new(read_raw_file(path)?);
+    let text = decode_parts(&bytes)?;
+    Ok(if decode(&bytes).strict().map(Zeroizing::new).is_ok() { text } else { bytes.to_vec() })
 }
 
 /// Reads a text file, and fails unless all of it can be decoded.
