@@ -86,7 +86,7 @@ pub(in crate::store) trait HandIndexes: Sync {
 
 pub(in crate::store) type ScanResult<T> = Result<Vec<T>, StoreError>;
 
-/// See [`super::HandLists::hands`].
+/// See [`crate::store::HandLists::hands`].
 pub(in crate::store) async fn find_newest_hands(
     store: &dyn HandIndexes,
     query: &HandQuery,
@@ -101,7 +101,7 @@ pub(in crate::store) async fn find_newest_hands(
     Ok(search.find_matching_hands().await?.into_iter().map(|end| end.hand).collect())
 }
 
-/// See [`super::HandLists::ends`].
+/// See [`crate::store::HandLists::ends`].
 pub(in crate::store) async fn find_ended_hands(
     store: &dyn HandIndexes,
     query: &HandQuery,

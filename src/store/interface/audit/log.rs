@@ -22,7 +22,7 @@ pub struct KnownLeaf {
 }
 
 /// The columns of a table's row that are audited because constraints, the lobby and background jobs rely on them.
-/// Fields without a comment have the same meaning as in [`super::TableChange`].
+/// Fields without a comment have the same meaning as in [`crate::store::TableChange`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are columns")]
 #[expect(missing_docs, reason = "the fields are named after the columns")]
@@ -59,7 +59,7 @@ pub struct TableColumns {
 pub struct HandColumns {
     pub hand: Uuid,
     pub number: i64,
-    /// See [`super::Deal::wake_after_ms`]. Postgres stores this only for the latest hand of a table.
+    /// See [`crate::store::Deal::wake_after_ms`]. Postgres stores this only for the latest hand of a table.
     pub wake_after: Option<i64>,
     /// The lowest end number (column `ended`) among the hand's player results, or `None` while the hand is open.
     pub min_ended: Option<i64>,
