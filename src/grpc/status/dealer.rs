@@ -16,8 +16,10 @@ impl From<DealerError> for Status {
         telemetry::describe_call(|call| {
             // A hand takes a moment to reach the signed log.
             call.is_routine |= matches!(error, DealerError::Log(LogError::NotLoggedYet));
-            if let (DealerError::Store(StoreError::Busy), Some(lock)) = (&error, &call.lock) {
-                message = format!("another database session has locked {lock}");
+            // `Busy` may be wrapped in another error, whose words must stay.
+            if let Some(lock) = &call.lock {
+                let cause = format!("another database session has locked {lock}");
+                message = message.replace(&StoreError::Busy.to_string(), &cause);
             }
         });
 
