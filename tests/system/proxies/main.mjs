@@ -4,6 +4,7 @@ import { afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, ORIGIN } from "./client.mjs";
 import { ALL_PROTOCOLS, codeBlocks, MINIMAL, NGINX_KEEPALIVE } from "./configurations.mjs";
+import { restartDealersInTurn } from "./restart.mjs";
 import { Room, times } from "./room.mjs";
 import { eventually, startDatabaseRelay, startDealer, startProxy } from "./servers.mjs";
 
@@ -164,6 +165,7 @@ for (const proxy of process.argv.slice(2)) {
   }
 
   test(`${proxy} tells the dealer at once that an app has closed`, LIMIT, (t) => noticeClosedApps(t, proxy));
+  test(`a rolling restart behind ${proxy} interrupts nobody`, LIMIT, (t) => restartDealersInTurn(t, proxy));
 
   if (proxy !== "nginx") {
     test(`${proxy} avoids a dealer that has lost its database`, LIMIT, (t) => avoidUnreadyDealer(t, proxy));

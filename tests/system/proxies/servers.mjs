@@ -28,8 +28,8 @@ function startProgram(t, command, args, stopSignal) {
   const program = {
     output: "",
     assertRunning: () => assert.equal(child.exitCode, null, program.output),
-    stop() {
-      child.kill(stopSignal);
+    stop(signal = stopSignal) {
+      child.kill(signal);
       return closed;
     },
   };
@@ -49,9 +49,9 @@ function startProgram(t, command, args, stopSignal) {
 }
 
 /** Starts a dealer with the keys from `init`, and with these lines added to its configuration file. */
-export async function startDealer(t, options, database = process.env.RAZZ_TEST_POSTGRES_URL) {
+export async function startDealer(t, options, database = process.env.RAZZ_TEST_POSTGRES_URL, port = 0) {
   writeFileSync("dealer.toml", `${options}\n${readFileSync("razz.toml", "utf8").replace(/^listen = .*/m, "")}`);
-  const args = ["serve", "--config", "dealer.toml", "--listen", "127.0.0.1:0", "--database", database];
+  const args = ["serve", "--config", "dealer.toml", "--listen", `127.0.0.1:${port}`, "--database", database];
   const dealer = startProgram(t, process.env.RAZZ_DEALER, args, "SIGKILL");
 
   await eventually("the dealer listens", () => {
