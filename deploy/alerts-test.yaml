@@ -262,6 +262,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="RazzHandsStuck"}', value: 1}
 
+  - name: a lapsed lease has one alert, and a brief lapse has none
+    interval: 1m
+    input_series:
+      - {series: 'up{job="razz-dealer", instance="a"}', values: 1x100}
+      - {series: 'razz_lease_lapsed{job="razz-dealer", instance="a"}', values: 0x9 1x90}
+      - {series: 'razz_lease_lapsed{job="razz-dealer", instance="b"}', values: 0x9 1x90}
+      - {series: 'razz_lease_lapsed{job="razz-dealer", namespace="brief"}', values: 0x99 1}
+      - {series: 'razz_hands_open{job="razz-dealer", instance="a"}', values: 1x100}
+      - {series: 'razz_hands_finished_total{job="razz-dealer", instance="a"}', values: 0+1x9 9x90}
+    promql_expr_test:
+      - expr: count by (alertname, namespace) (ALERTS{alertstate="firing"})
+        eval_time: 100m
+        exp_samples:
+          - {labels: '{alertname="RazzLeaseLapsed"}', value: 1}
+
   - name: a webhook that stays behind has one alert
     interval: 1m
     input_series:

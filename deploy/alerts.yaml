@@ -57,6 +57,14 @@ groups:
           summary: Play is stopped. No hand is dealt until staff resume it.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzplaystopped
 
+      - alert: RazzLeaseLapsed
+        expr: max by (namespace) (razz_lease_lapsed{job="razz-dealer"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The platform has stopped renewing its lease. All clocks wait for it.
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzleaselapsed
+
       - alert: RazzCallsFail
         expr: |
           sum by (namespace) (rate(rpc_server_call_duration_seconds_count{
@@ -120,6 +128,7 @@ groups:
           max by (namespace) (min_over_time(razz_hands_open{job="razz-dealer"}[1h])) > 0
           and sum by (namespace) (increase(razz_hands_finished_total{job="razz-dealer"}[1h])) == 0
           unless max by (namespace) (razz_play_stopped{job="razz-dealer"}) == 1
+          unless max by (namespace) (razz_lease_lapsed{job="razz-dealer"}) == 1
         for: 5m
         labels: {severity: warning}
         annotations:

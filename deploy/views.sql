@@ -124,7 +124,7 @@ CREATE OR REPLACE FUNCTION known(record bytea) RETURNS bytea
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path FROM CURRENT AS $$
 DECLARE
     format_tag constant integer := 8;
-    newest_format constant integer := 5;
+    newest_format constant integer := 6;
 BEGIN
     IF get_byte(record, 0) = format_tag AND get_byte(record, 1) BETWEEN 1 AND newest_format THEN
         RETURN record;
@@ -311,6 +311,8 @@ SELECT split_part(player, ' ', 1) AS player_id, split_part(player, ' ', 2) AS cu
         WHEN seat = 0 THEN 'rake'
         WHEN seat > 0 AND amount < 0 THEN 'buy_in'
         WHEN seat > 0 THEN 'cash_out'
+        WHEN purpose = 1 THEN 'bonus'
+        WHEN purpose = 2 THEN 'refund'
         WHEN amount > 0 THEN 'deposit'
         WHEN bytes_in(origin, 'Origin.request_hash') = seizure_hash(player, -amount) THEN 'seizure'
         ELSE 'withdrawal'
@@ -322,7 +324,8 @@ FROM public.wallet_records, LATERAL (SELECT bytes_in(bytes, 'WalletRecord.origin
 WHERE known(bytes) IS NOT NULL; -- This checks the format even if a query selects no decoded column.
 COMMENT ON VIEW transfers IS 'One row for each change of a wallet. The key is player_id, currency, seq.';
 COMMENT ON COLUMN transfers.type IS
-    'deposit, withdrawal, seizure, buy_in, cash_out or rake. Tournament fees and prizes are withdrawals and deposits.';
+    'deposit, withdrawal, seizure, bonus, refund, buy_in, cash_out or rake. A bonus or refund has a row for the house '
+    'and one for the player. Tournament fees and prizes are withdrawals and deposits.';
 COMMENT ON COLUMN transfers.amount IS 'What the wallet gained. Negative if it lost chips.';
 COMMENT ON COLUMN transfers.balance IS 'The wallet after this transfer, without chips at seats. Do not sum it.';
 COMMENT ON COLUMN transfers.caller_name IS 'From the token or certificate. NULL for players, or without either.';

@@ -20,8 +20,10 @@ TIMEOUT = "60s"
 READ_PREFIXES = ("Get", "List", "Watch", "Export")
 # Other calls that are safe to retry without a `request_id`.
 IDEMPOTENT = {
+    "EndLease",  # A platform that still renews its lease begins a new one within a second.
     "RebuildReports",  # The reports are discarded again, and rebuilt from the same log.
     "Reconcile",  # It only reads, and gRPC never retries a stream that has delivered a message.
+    "RenewLease",  # It only stores the time.
     "ScriptHand",  # The script replaces itself.
 }
 

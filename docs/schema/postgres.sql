@@ -98,6 +98,16 @@ ALTER TABLE ONLY pending_suspensions
     ADD CONSTRAINT pending_suspensions_pkey PRIMARY KEY (id);
 GRANT SELECT,INSERT,DELETE ON TABLE pending_suspensions TO razz_dealer;
 
+CREATE TABLE platform_lease (
+    only_row bigint NOT NULL,
+    renewed_at bigint,
+    unbroken_since bigint,
+    CONSTRAINT platform_lease_only_row_check CHECK ((only_row = 1))
+);
+ALTER TABLE ONLY platform_lease
+    ADD CONSTRAINT platform_lease_pkey PRIMARY KEY (only_row);
+GRANT SELECT,INSERT,UPDATE ON TABLE platform_lease TO razz_dealer;
+
 CREATE TABLE report_cursor (
     version bigint NOT NULL,
     generation bigint NOT NULL,
@@ -377,6 +387,7 @@ CREATE TABLE wallet_records (
     request_id text NOT NULL,
     hash bytea NOT NULL,
     bytes bytea NOT NULL,
+    purpose smallint,
     CONSTRAINT wallet_records_amount_check CHECK (((abs(amount) >= 1) AND (abs(amount) <= '1000000000000000'::bigint))),
     CONSTRAINT wallet_records_bytes_check CHECK ((octet_length(bytes) <= 262144)),
     CONSTRAINT wallet_records_check CHECK ((num_nulls(table_id, table_seq, seat) = ANY (ARRAY[0, 3]))),
@@ -401,7 +412,7 @@ ALTER TABLE ONLY wallet_records
 ALTER TABLE ONLY wallet_records
     ADD CONSTRAINT wallet_records_table_id_fkey FOREIGN KEY (table_id) REFERENCES tables(id);
 GRANT SELECT ON TABLE wallet_records TO razz_dealer;
-GRANT INSERT (player, amount, seq, seat, table_id, table_seq, actor, request_id, hash, bytes) ON TABLE wallet_records TO razz_dealer;
+GRANT INSERT (player, amount, seq, seat, table_id, table_seq, actor, request_id, hash, bytes, purpose) ON TABLE wallet_records TO razz_dealer;
 
 -- Warning: A space and the currency can follow the id in player. A plain sum of balance mixes currencies, includes the
 -- house, and omits chips at seats.
@@ -612,7 +623,7 @@ GRANT ALL ON FUNCTION razz_next(counter regclass) TO razz_dealer;
 
 CREATE FUNCTION razz_oldest_dealer() RETURNS bigint
     LANGUAGE sql IMMUTABLE
-    RETURN 24;
+    RETURN 26;
 COMMENT ON FUNCTION razz_oldest_dealer() IS 'The oldest schema whose dealers may use this database. `razz-dealer migrate --finish` raises it.';
 
 CREATE FUNCTION razz_queue_leaf() RETURNS trigger

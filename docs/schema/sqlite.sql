@@ -107,6 +107,14 @@ CREATE TABLE pending_suspensions (
     player TEXT NOT NULL
 ) STRICT, WITHOUT ROWID;
 
+CREATE TABLE platform_lease (
+    only_row       INTEGER PRIMARY KEY CHECK (only_row = 1),
+    -- NULL after the lease has been ended.
+    renewed_at     INTEGER,
+    -- The end of the last lapse. NULL if there has been none.
+    unbroken_since INTEGER
+) STRICT;
+
 CREATE TABLE report_cursor (
     -- The version of the contents. A dealer rebuilds older ones, and leaves newer ones alone.
     version    INTEGER NOT NULL,
@@ -386,7 +394,7 @@ CREATE TABLE wallet_records (
     table_seq  INTEGER,
     seat       INTEGER CHECK (seat BETWEEN 0 AND 8),
     hash       BLOB    NOT NULL CHECK (length(hash) = 32),
-    bytes      BLOB    NOT NULL,
+    bytes      BLOB    NOT NULL, purpose INTEGER,
     PRIMARY KEY (player, seq),
     CHECK ((table_id IS NULL) = (seat IS NULL) AND (table_id IS NULL) = (table_seq IS NULL)),
     -- Nobody pays rake from a wallet.

@@ -1,5 +1,5 @@
-//! Shows the progress of a check on standard error: as a bar on a terminal, and as an occasional line in a service's
-//! log. Anywhere else it is left out, because cron mails all output.
+//! Shows the progress of a long task on standard error: as a bar on a terminal, and as an occasional line in a
+//! service's log. Anywhere else it is left out, because cron mails all output.
 
 use std::time::Duration;
 
@@ -13,18 +13,34 @@ use crate::os;
 const FIRST_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_INTERVAL: Duration = Duration::from_mins(1);
 
-pub(super) struct ProgressMeter(ProgressBar);
+pub(super) struct ProgressMeter {
+    bar: ProgressBar,
+    /// What is done to the items, such as "checked".
+    verb: &'static str,
+    /// What follows the number of items that are done, with `{len}` for the total.
+    total: &'static str,
+}
 
 impl ProgressMeter {
+    /// Creates the meter of an audit.
     pub fn new() -> ProgressMeter {
-        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
-        let style = ProgressStyle::with_template("{bar:40} {pos} of about {len} records, {elapsed}");
-        ProgressMeter(bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())))
+        ProgressMeter::with_words("checked", "of about {len} records")
     }
 
-    pub fn set_progress(&self, records: u64, total: u64) {
-        self.0.set_length(total);
-        self.0.set_position(records);
+    pub fn with_words(verb: &'static str, total: &'static str) -> ProgressMeter {
+        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
+        let style = ProgressStyle::with_template(&format!("{{bar:40}} {{pos}} {total}, {{elapsed}}"));
+        ProgressMeter { bar: bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())), verb, total }
+    }
+
+    pub fn set_progress(&self, done: u64, total: u64) {
+        self.bar.set_length(total);
+        self.bar.set_position(done);
+    }
+
+    /// Prints a warning above the bar.
+    pub fn warn(&self, text: &str) {
+        self.bar.suspend(|| warn(text));
     }
 
     /// Awaits `work`, and shows its progress in the meantime.
@@ -34,14 +50,15 @@ impl ProgressMeter {
         loop {
             match tokio::time::timeout(interval, &mut work).await {
                 Ok(done) => {
-                    self.0.finish_and_clear();
+                    self.bar.finish_and_clear();
                     return done;
                 }
-                Err(_) if self.0.is_hidden() && is_stderr_a_service_log() => {
-                    warn(&format!("checked {} of about {} records", self.0.position(), self.0.length().unwrap_or(0)));
+                Err(_) if self.bar.is_hidden() && is_stderr_a_service_log() => {
+                    let total = self.total.replace("{len}", &self.bar.length().unwrap_or(0).to_string());
+                    warn(&format!("{} {} {total}", self.verb, self.bar.position()));
                     interval = MAX_INTERVAL.min(2 * interval);
                 }
-                Err(_) => self.0.tick(),
+                Err(_) => self.bar.tick(),
             }
         }
     }

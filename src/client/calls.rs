@@ -103,5 +103,6 @@ calls! {
     GetEvidenceRequest => GetEvidenceResponse, log.get_evidence;
     GetHandHistoryRequest => GetHandHistoryResponse, histories.get_hand_history;
     GetTableRequest => GetTableResponse, tables.get_table;
+    EndLeaseRequest => EndLeaseResponse, server.end_lease;
     GetServerInfoRequest => GetServerInfoResponse, server.get_server_info;
 }

@@ -12,7 +12,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
-const SUCCESS_NOTICES: [(&str, &str); 22] = [
+const SUCCESS_NOTICES: [(&str, &str); 25] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -34,6 +34,9 @@ const SUCCESS_NOTICES: [(&str, &str); 22] = [
     ("pause", "The pause is recorded."),
     ("resume", "The end of the pause is recorded."),
     ("stop-play", "The stop is recorded. All dealers apply it within 3 seconds."),
+    ("end-lease", "The lease has ended."),
+    ("pay-bonus", "The bonus is booked."),
+    ("pay-refund", "The refund is booked."),
     ("resume-play", "The end of the stop is recorded."),
 ];
 

@@ -33,6 +33,7 @@ pub(crate) use table::auto_commands::AutoCommand;
 pub use table::clock::TurnTime;
 pub(crate) use table::decide::CallerKind;
 pub use table::event::{LeaveCause, TableCommand, TableEvent};
+pub(crate) use table::lease::Interruptions;
 pub use table::occupant::Occupant;
 pub use table::settings::{Departure, TableSettings, TableState};
 pub use table::tournament::{CurrentLevel, Level, Tournament, TournamentError};
@@ -54,6 +55,7 @@ pub use view::{SeatView, Standing, Status, View};
 pub(crate) mod internal {
     pub use super::hand::decide::decide;
     pub use super::rules::RULES_REVISION;
+    pub use super::table::lease::Lease;
     pub use super::table::stops::{ClockHold, PlayStatus, Stops, TournamentClock, TournamentKey};
     pub use super::values::currency::Currencies;
     pub use super::values::low::low_in_words;

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 use std::sync::LazyLock;
 
 use Kind::{
-    Books, Export, Health, HealthWatch, History, List, Lobby, Read, Reflection, ReportStream, SlowReport, Unary, Watch,
+    Books, Export, Health, HealthWatch, History, List, Lobby, Read, Reflection, Renewal, ReportStream, SlowReport,
+    Unary, Watch,
 };
 
 use crate::identity::Role;
@@ -49,8 +50,10 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("ReportService/ListSessions", SlowReport, READERS),
     ("ReportService/ListSuspiciousPairs", SlowReport, STAFF),
     ("ReportService/RebuildReports", Unary, &[Operator]),
+    ("ServerService/EndLease", Unary, &[Platform, Operator]),
     ("ServerService/GetServerInfo", Read, ALL_ROLES),
     ("ServerService/ListDeckKeys", Unary, &[Operator]),
+    ("ServerService/RenewLease", Renewal, &[Platform]),
     ("StaffService/ListStaffRecords", List, STAFF),
     ("StaffService/PauseTournament", Unary, MANAGERS),
     ("StaffService/ReinstatePlayer", Unary, &[Platform, Operator]),
@@ -79,6 +82,7 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("WalletService/ListPayments", List, &[Platform, Cashier, Auditor, Operator, TableManager]),
     ("WalletService/ListTransfers", List, ALL_ROLES),
     ("WalletService/ListWallets", List, ALL_ROLES),
+    ("WalletService/PayFromHouse", Unary, &[Cashier]),
     // Only an operator may withdraw from the house's wallet, and only a cashier from any other wallet.
     ("WalletService/Withdraw", Unary, &[Cashier, Operator]),
     ("WatchService/WatchHand", Watch, READERS),
@@ -111,6 +115,8 @@ pub const ROLES: &[(&str, &[Role])] = &{
 pub(super) enum Kind {
     /// One request and one response, with no special limit. All commands are of this kind.
     Unary,
+    /// A renewal of the lease. It is exempt from its caller's limits, because players can use up those of a gateway.
+    Renewal,
     /// A read with a small response.
     Read,
     /// A read of one hand. Its response is usually small, but grows with the number of actions.

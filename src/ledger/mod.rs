@@ -13,5 +13,5 @@ pub use wallet_key::WalletKey;
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
     pub use super::results::{PlayerResult, results};
-    pub use super::transfers::{HOUSE, Transfer, TransferKind, transfer_of};
+    pub use super::transfers::{HOUSE, Purpose, Transfer, TransferKind, transfer_of};
 }

@@ -21,8 +21,32 @@ pub struct Transfer {
     pub kind: TransferKind,
     /// The currency of the wallet, and of the table if one is involved.
     pub currency: Currency,
-    /// The caller's free-text reference for a deposit or withdrawal.
+    /// The caller's free-text reference for a transfer without a table.
     pub reference: Option<Arc<str>>,
+    /// The player whom the house pays. Only the record of a [`TransferKind::ToPlayer`] has one.
+    pub payee: Option<PlayerId>,
+}
+
+/// The reason for a payment from the house. The values are stored.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Purpose {
+    /// A bonus, such as rakeback or a prize.
+    Bonus = 1,
+    /// A refund of chips that the player has lost.
+    Refund = 2,
+}
+
+impl Purpose {
+    pub(crate) fn from_code(code: i64) -> Option<Purpose> {
+        [Purpose::Bonus, Purpose::Refund].into_iter().find(|purpose| *purpose as i64 == code)
+    }
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Purpose::Bonus => "bonus",
+            Purpose::Refund => "refund",
+        }
+    }
 }
 
 /// The source or destination of a transfer's chips. `seq` identifies the table record that is committed together with
@@ -58,18 +82,41 @@ pub enum TransferKind {
         /// The sequence number of the matching table record.
         seq: Seq,
     },
+    /// Chips enter a player's wallet from the house's.
+    FromHouse(Purpose),
+    /// Chips leave the house's wallet for a player's.
+    ToPlayer(Purpose),
 }
 
 impl TransferKind {
     /// Whether the wallet gains the chips.
     pub const fn is_gain(&self) -> bool {
-        matches!(self, TransferKind::Deposit | TransferKind::CashOut { .. } | TransferKind::Rake { .. })
+        !matches!(self, TransferKind::Withdrawal | TransferKind::BuyIn { .. } | TransferKind::ToPlayer(_))
+    }
+
+    /// Returns the kind of a transfer without a table, from the columns of its row. `None` if the purpose is unknown.
+    pub(crate) fn from_payment_row(amount: i64, purpose: Option<i64>) -> Option<TransferKind> {
+        let Some(code) = purpose else {
+            return Some(if amount > 0 { TransferKind::Deposit } else { TransferKind::Withdrawal });
+        };
+        Purpose::from_code(code).map(if amount > 0 { TransferKind::FromHouse } else { TransferKind::ToPlayer })
+    }
+
+    /// Returns the purpose, if the transfer is a side of a payment from the house.
+    pub const fn purpose(&self) -> Option<Purpose> {
+        match *self {
+            TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => Some(purpose),
+            _ => None,
+        }
     }
 
     /// Returns the table involved in the transfer, if any, and the sequence number of its matching record.
     pub const fn table(&self) -> Option<(TableId, Seq)> {
         match *self {
-            TransferKind::Deposit | TransferKind::Withdrawal => None,
+            TransferKind::Deposit
+            | TransferKind::Withdrawal
+            | TransferKind::FromHouse(_)
+            | TransferKind::ToPlayer(_) => None,
             TransferKind::BuyIn { table, seq, .. }
             | TransferKind::CashOut { table, seq, .. }
             | TransferKind::Rake { table, seq } => Some((table, seq)),
@@ -80,7 +127,7 @@ impl TransferKind {
     pub const fn seat(&self) -> Option<Seat> {
         match *self {
             TransferKind::BuyIn { seat, .. } | TransferKind::CashOut { seat, .. } => Some(seat),
-            TransferKind::Deposit | TransferKind::Withdrawal | TransferKind::Rake { .. } => None,
+            _ => None,
         }
     }
 }
@@ -88,7 +135,17 @@ impl TransferKind {
 impl Transfer {
     /// Creates a transfer, without a reference, for the wallet identified by `key`.
     pub fn for_wallet(key: &WalletKey, chips: Chips, kind: TransferKind) -> Transfer {
-        Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None }
+        Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None, payee: None }
+    }
+
+    /// Returns the transfer in the other wallet, if this is a side of a payment from the house.
+    pub fn other_side(&self) -> Option<Transfer> {
+        let (player, kind, payee) = match self.kind {
+            TransferKind::FromHouse(why) => (PlayerId::new(HOUSE)?, TransferKind::ToPlayer(why), Some(&self.player)),
+            TransferKind::ToPlayer(why) => (self.payee.clone()?, TransferKind::FromHouse(why), None),
+            _ => return None,
+        };
+        Some(Transfer { player, kind, payee: payee.cloned(), ..self.clone() })
     }
 
     /// Returns the key of the wallet that the transfer changes.
@@ -117,6 +174,8 @@ impl fmt::Display for Transfer {
             TransferKind::BuyIn { seat, .. } => write!(f, "{chips} from {player} to seat {seat}"),
             TransferKind::CashOut { seat, .. } => write!(f, "{chips} from seat {seat} to {player}"),
             TransferKind::Rake { .. } => write!(f, "{chips} of rake to {player}"),
+            TransferKind::FromHouse(why) => write!(f, "{chips} as a {} from the house to {player}", why.name()),
+            TransferKind::ToPlayer(why) => write!(f, "{chips} as a {} from {player} to a player", why.name()),
         }?;
         kind.table().map_or(Ok(()), |(table, seq)| write!(f, " (table {table}, record {})", seq.0))
     }
@@ -149,5 +208,12 @@ pub fn transfer_of(currency: &Currency, table: TableId, seq: Seq, event: &TableE
         | TableEvent::TableClosed => return None,
     };
 
-    (!chips.is_zero()).then(|| Transfer { player, chips, kind, currency: currency.clone(), reference: None })
+    (!chips.is_zero()).then(|| Transfer {
+        player,
+        chips,
+        kind,
+        currency: currency.clone(),
+        reference: None,
+        payee: None,
+    })
 }

@@ -38,6 +38,8 @@ pub(crate) const BOOKS: &[Column<pb::BooksRow>] = &[
         Integer(row.closing.unwrap_or_default().uncollected_rake)
     }),
     visible_column("closing_in_house_wallet", "House", |row| Integer(row.closing.unwrap_or_default().in_house_wallet)),
+    visible_column("bonuses", "Bonuses", |row| Integer(row.bonuses)),
+    visible_column("refunds", "Refunds", |row| Integer(row.refunds)),
 ];
 
 pub(crate) const CURRENT_BOOKS: &[Column<pb::CurrencyBooks>] = &[
@@ -67,6 +69,8 @@ pub(crate) const STATEMENT: &[Column<pb::StatementRow>] = &[
     visible_column("closing_total", "Closing", |row| Integer(row.closing.unwrap_or_default().total)),
     visible_column("closing_in_wallets", "In wallet", |row| Integer(row.closing.unwrap_or_default().in_wallets)),
     visible_column("closing_at_seats", "At seats", |row| Integer(row.closing.unwrap_or_default().at_seats)),
+    visible_column("bonuses", "Bonuses", |row| Integer(row.bonuses)),
+    visible_column("refunds", "Refunds", |row| Integer(row.refunds)),
 ];
 
 pub(crate) const BALANCES: &[Column<pb::PlayerBalance>] = &[

@@ -92,9 +92,10 @@ pub(crate) const TRANSFERS_WITH_SEIZED: &[Column<pb::Transfer>] = &[
         transfer.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)
     }),
     export_column("seized", |transfer| Cell::Boolean(transfer.seized)),
+    export_column("paid_player_id", |transfer| Cell::text(&transfer.paid_player_id)),
 ];
 
-/// The columns of the released CSV format, which lacks `seized`.
+/// The columns of the released CSV format, which ends before `seized`.
 pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = TRANSFERS_WITH_SEIZED.split_at(14).0;
 
 /// The columns that the console's `transfers.csv` has in its released format, up to and including `reference`.

@@ -221,6 +221,11 @@ fn encode_transfer(transfer: &Transfer) -> pb::Transfer {
         TransferKind::BuyIn { table, seq, seat } => Kind::BuyIn(at_table(table, seq, number(seat))),
         TransferKind::CashOut { table, seq, seat } => Kind::CashOut(at_table(table, seq, number(seat))),
         TransferKind::Rake { table, seq } => Kind::Rake(at_table(table, seq, 0)),
+        TransferKind::FromHouse(purpose) => Kind::FromHouse(pb::FromHouse { purpose: purpose as i32 }),
+        TransferKind::ToPlayer(purpose) => Kind::ToPlayer(pb::ToPlayer {
+            purpose: purpose as i32,
+            player_id: transfer.payee.as_ref().map(id).unwrap_or_default(),
+        }),
     };
 
     pb::Transfer {

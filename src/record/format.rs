@@ -40,6 +40,7 @@ impl Record for WalletRecord {
             // An older dealer would book the transfer in the default currency.
             (4, "a currency", !self.transfer.currency.is_default()),
             (4, "a reference", self.transfer.reference.is_some()),
+            (6, "a payment from the house", self.transfer.kind.purpose().is_some()),
         ])
     }
 

@@ -23,7 +23,7 @@ use crate::ledger::{HandId, TableId, Transfer, WalletKey};
 use crate::sha256::sha256;
 
 /// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
-pub const FORMAT: u32 = 5;
+pub const FORMAT: u32 = 6;
 
 /// Identifies the chain of records that belongs to one hand, table or wallet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

@@ -3,7 +3,7 @@
 use sha2::{Digest, Sha256};
 
 use super::{RequestHash, WalletRecord};
-use crate::ledger::{Transfer, TransferKind};
+use crate::ledger::{Purpose, Transfer, TransferKind};
 
 /// The reference of every seizure. The player can read it, so it names neither the case nor the reason.
 pub(crate) const SEIZURE_REFERENCE: &str = "seizure";
@@ -20,11 +20,17 @@ pub(crate) fn request_hash(verb: &str, fields: &[&[u8]]) -> RequestHash {
     sha.finalize().into()
 }
 
-/// Computes the request hash of a deposit or withdrawal. Without a currency or a reference, it equals the hash that
-/// older dealers stored, so a retry still matches. `expected_seq` is left out, so that a caller who reads the wallet
-/// again before retrying still has the retry recognised.
+/// Computes the request hash of a payment. Without a currency or a reference, it equals the hash that older dealers
+/// stored, so a retry still matches. `expected_seq` is left out, so that a caller who reads the wallet again before
+/// retrying still has the retry recognised. For a payment from the house, pass the player's side.
 pub(crate) fn payment_hash(transfer: &Transfer) -> RequestHash {
-    hash_transfer(if transfer.kind.is_gain() { "Deposit" } else { "Withdraw" }, transfer)
+    let verb = match transfer.kind.purpose() {
+        Some(Purpose::Bonus) => "PayBonus",
+        Some(Purpose::Refund) => "PayRefund",
+        None if transfer.kind.is_gain() => "Deposit",
+        None => "Withdraw",
+    };
+    hash_transfer(verb, transfer)
 }
 
 /// Computes the request hash in a seizure's withdrawal. It omits the case and the reason, so that it can be recomputed

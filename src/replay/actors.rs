@@ -104,7 +104,7 @@ pub(crate) fn check_table_actor(table: &TableState, record: &TableRecord) -> Res
     allowed.check_actor_is_allowed(&record.origin, record.event.name())
 }
 
-/// Checks that a deposit or withdrawal was requested by a platform.
+/// Checks that a transfer without a table was requested by a platform.
 pub(crate) fn check_payment_actor(origin: &Origin) -> Result<(), String> {
     PLATFORM.check_actor_is_allowed(origin, "this transfer")
 }

@@ -14,7 +14,7 @@ use super::period::{DAY, QUARTER_HOUR, local_date};
 use super::snapshot::RANGES_PER_READ;
 use super::{Finality, Grouping, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::{HOUSE, Transfer, TransferKind, WalletKey};
+use crate::ledger::{HOUSE, Purpose, Transfer, TransferKind, WalletKey};
 use crate::store::StoreError;
 use crate::store::reports::{Counterpart, TransferSum, TransferSumQuery};
 
@@ -50,6 +50,9 @@ impl AddAssign for Balances {
 pub(crate) struct Movements {
     pub deposits: i128,
     pub withdrawals: i128,
+    /// The bonuses that the house has paid to players.
+    pub bonuses: i128,
+    pub refunds: i128,
     /// The rake of the hands. Only the room's books have it.
     pub rake: i128,
     /// The player's net winnings. Only a statement has them.
@@ -68,6 +71,10 @@ impl Movements {
         match sum.counterpart {
             Counterpart::Outside if sum.gain > 0 => self.deposits += sum.gain,
             Counterpart::Outside => self.withdrawals -= sum.gain,
+            // Each side has changed its own wallet above, but the payment counts once.
+            Counterpart::OtherWallet(_) if sum.is_house => {}
+            Counterpart::OtherWallet(Purpose::Bonus) => self.bonuses += sum.gain,
+            Counterpart::OtherWallet(Purpose::Refund) => self.refunds += sum.gain,
             Counterpart::Seat => self.change.at_seats -= sum.gain,
             Counterpart::UncollectedRake => self.change.uncollected_rake -= sum.gain,
         }
@@ -175,6 +182,7 @@ impl PeriodBooks {
             TransferKind::Deposit | TransferKind::Withdrawal => Counterpart::Outside,
             TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Counterpart::Seat,
             TransferKind::Rake { .. } => Counterpart::UncollectedRake,
+            TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => Counterpart::OtherWallet(purpose),
         };
         let is_house = transfer.player.as_str() == HOUSE;
         let sum = TransferSum { start: None, counterpart, is_house, gain: transfer.gain().into() };

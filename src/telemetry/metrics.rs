@@ -60,14 +60,16 @@ pub struct Gauges {
 static IS_READY: AtomicBool = AtomicBool::new(false);
 static IS_HELD: AtomicBool = AtomicBool::new(false);
 static IS_PLAY_STOPPED: AtomicBool = AtomicBool::new(false);
+static HAS_LEASE_LAPSED: AtomicBool = AtomicBool::new(false);
 
 impl Gauges {
     pub(crate) fn set_held(is_held: bool) {
         IS_HELD.store(is_held, Ordering::Relaxed);
     }
 
-    pub(crate) fn set_play_stopped(is_stopped: bool) {
-        IS_PLAY_STOPPED.store(is_stopped, Ordering::Relaxed);
+    pub(crate) fn set_interruptions(is_play_stopped: bool, has_lease_lapsed: bool) {
+        IS_PLAY_STOPPED.store(is_play_stopped, Ordering::Relaxed);
+        HAS_LEASE_LAPSED.store(has_lease_lapsed, Ordering::Relaxed);
     }
 
     /// Records the readiness that the health check reports.
@@ -243,6 +245,8 @@ fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
     gauge(metric::ROOM_HELD, "{hold}", about, |_| Some(IS_HELD.load(Ordering::Relaxed).into()));
     let about = "1 while staff have stopped play at all tables, otherwise 0.";
     gauge(metric::PLAY_STOPPED, "{stop}", about, |_| Some(IS_PLAY_STOPPED.load(Ordering::Relaxed).into()));
+    let about = "1 while the platform's lease has lapsed, so that clocks wait, otherwise 0.";
+    gauge(metric::LEASE_LAPSED, "{lapse}", about, |_| Some(HAS_LEASE_LAPSED.load(Ordering::Relaxed).into()));
     let about = "When the TLS certificate expires, in seconds since 1970.";
     gauge(metric::CERTIFICATE_EXPIRY, "s", about, |_| {
         Some(CERTIFICATE_EXPIRY.load(Ordering::Relaxed)).filter(|expiry| *expiry > 0)

@@ -35,6 +35,7 @@ pub(super) mod metric {
     pub const CACHE_TABLES: &str = "razz.cache.tables";
     pub const READY: &str = "razz.ready";
     pub const ROOM_HELD: &str = "razz.room.held";
+    pub const LEASE_LAPSED: &str = "razz.lease.lapsed";
     pub const PLAY_STOPPED: &str = "razz.play.stopped";
     pub const RAKE: &str = "razz.rake";
     pub const SETTLEMENTS_FAILED: &str = "razz.settlements.failed";

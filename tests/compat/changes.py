@@ -56,6 +56,16 @@ CHANGES = [
         ("f8e0dd4/json-errors",),
         {r'(?=\\"rake\\": {\\"amount)': r'\\"seat_count\\": 2, '},
     ),
+    Change(
+        "The books of a period and statements have two more columns at the end",
+        ("*/office",),
+        {
+            r'(,closing_at_seats|,closing_in_house_wallet)(?=\\n")': r"\1,bonuses,refunds",
+            r'(books,final,[\d-]*,[^,]+T[^,]+,[^,]+T[^"]+)(?=\\n")': r"\1,0,0",
+        },
+    ),
+    # The frozen text lacks the lows, so `comparable` removes them from today's.
+    Change("In the feed, a hand's `result` names the winning low", ("*/feed", "*/webhook"), {}),
     # Its file has become optional.
     Change(
         "`tlog verifier-key` reads the database if",
@@ -76,7 +86,10 @@ def expected_text(release, name):
 
 
 def comparable(release, answer):
-    """Today's answer without the lines that the first release lacked: time-outs in PokerStars text."""
+    """Today's answer without what the release lacked: lows in the feed's results, and time-outs in PokerStars text."""
+    for entry in answer.get("entries", []) if isinstance(answer, dict) else []:
+        if result := entry.get("hand", {}).get("result"):
+            entry["hand"]["result"] = re.sub(r" with \S+ \([^)]+\)", "", result)
     if release.name == RELEASES[0].name and isinstance(answer, dict) and isinstance(answer.get("text"), list):
         return answer | {"text": [line for line in answer["text"] if not str(line).endswith(" has timed out\n")]}
     return answer

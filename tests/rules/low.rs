@@ -123,6 +123,7 @@ fn for_each_combination(size: usize, each: &mut impl FnMut(&[Card])) {
 /// Checks that the engine and the oracle agree on the value and the ordering of every set of `size` cards.
 fn assert_all_combinations_match_oracle(size: usize, sets: usize, different_values: usize) {
     let mut seen: BTreeMap<Low, OracleValue> = BTreeMap::new();
+    let mut ranks = BTreeMap::new();
     let mut count = 0;
 
     for_each_combination(size, &mut |cards| {
@@ -131,6 +132,7 @@ fn assert_all_combinations_match_oracle(size: usize, sets: usize, different_valu
         let oracle = oracle_value(cards);
         let first = seen.entry(low).or_insert_with(|| {
             assert_matches_oracle(low, &oracle, cards);
+            ranks.insert(low, Low::rank_of(card_set(cards)));
             oracle.clone()
         });
         assert_eq!(*first, oracle, "{cards:?}");
@@ -138,6 +140,7 @@ fn assert_all_combinations_match_oracle(size: usize, sets: usize, different_valu
 
     assert_eq!(count, sets);
     assert_eq!(seen.len(), different_values);
+    assert!(ranks.into_values().zip(1..).all(|(rank, place)| rank == (size == 5).then_some(place)));
 
     // The two orderings agree if the oracle's values ascend when sorted by the engine's values.
     let keys: Vec<&OracleValue> = seen.values().collect();

@@ -12,7 +12,7 @@ use jiff::tz::TimeZone;
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::engine::Event;
 use razz_dealer::internal::lab::players::Dice;
-use razz_dealer::internal::ledger::TransferKind;
+use razz_dealer::internal::ledger::{Purpose, TransferKind};
 use razz_dealer::internal::record::{HandRecord, WalletRecord};
 use razz_dealer::pb;
 use support::test_dealer::{TestDb, player};
@@ -43,6 +43,8 @@ struct Entry {
     currency: String,
     player: String,
     payment: i64,
+    bonus: i64,
+    refund: i64,
     wallet: i64,
     seat: i64,
     collected: i64,
@@ -64,7 +66,9 @@ async fn books_of_random_periods_equal_the_sum_of_the_records(db: &TestDb) {
         let entries: Vec<_> = entries.iter().filter(|entry| entry.currency == currency).cloned().collect();
         let times: Vec<_> = entries.iter().map(|entry| entry.at).collect();
         // Check the whole run, which lasts less than five days, and then random periods.
-        check_period(&mut server.client, &entries, "a1", START..START + 5 * 24 * HOUR, ZONES[0]).await;
+        for player in ["a1", "winner"].iter().take(if currency.is_empty() { 2 } else { 1 }) {
+            check_period(&mut server.client, &entries, player, START..START + 5 * 24 * HOUR, ZONES[0]).await;
+        }
         for (number, zone) in ZONES.iter().cycle().take(PERIODS_PER_CURRENCY).enumerate() {
             // Each edge is at the time of a record, or just after it.
             let [one, other] = [(); 2].map(|()| dice.pick(&times).expect("a time") + dice.below(2).cast_signed());
@@ -88,6 +92,7 @@ fn play_for_days(seed: u64) -> Arc<MemoryStore> {
         store.data().clock = START;
         store.data().journal = Some(Vec::new());
         start_all_tables(fleet, callers, seed, RECORDS);
+        callers.spawn_local(crate::house_payments::run_cashier(std::rc::Rc::clone(fleet), "cashier", "winner"));
 
         let fleet = std::rc::Rc::clone(fleet);
         tokio::task::spawn_local(async move {
@@ -121,6 +126,9 @@ fn transfer_entries(data: &Data) -> Vec<Entry> {
             TransferKind::Deposit | TransferKind::Withdrawal => Entry { payment: transfer.gain(), ..entry },
             TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Entry { seat: -transfer.gain(), ..entry },
             TransferKind::Rake { .. } => Entry { collected: transfer.gain(), ..entry },
+            TransferKind::FromHouse(Purpose::Bonus) => Entry { bonus: transfer.gain(), ..entry },
+            TransferKind::FromHouse(Purpose::Refund) => Entry { refund: transfer.gain(), ..entry },
+            TransferKind::ToPlayer(_) => entry,
         }
     })
     .collect()
@@ -202,7 +210,7 @@ fn balances_at(entries: &[Entry], time: i64) -> pb::ChipBalances {
         at_seats: sum(entries, before, |entry| entry.seat + entry.result),
         uncollected_rake: sum(entries, before, |entry| entry.rake - entry.collected),
         in_house_wallet,
-        total: sum(entries, before, |entry| entry.payment + entry.result + entry.rake),
+        total: sum(entries, before, |entry| entry.wallet + entry.seat - entry.collected + entry.result + entry.rake),
     }
 }
 
@@ -214,6 +222,8 @@ fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb
         opening: Some(balances_at(entries, period.start)),
         deposits: sum(entries, period, |entry| entry.payment.max(0)),
         withdrawals: -sum(entries, period, |entry| entry.payment.min(0)),
+        bonuses: sum(entries, period, |entry| entry.bonus),
+        refunds: sum(entries, period, |entry| entry.refund),
         rake: sum(entries, period, |entry| entry.rake),
         closing: Some(balances_at(entries, period.end)),
         currency: entries.first().map(|entry| entry.currency.clone()).unwrap_or_default(),
@@ -228,7 +238,7 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
     let own: Vec<_> = own.collect();
 
     let result = sum(&own, &row.1, |entry| entry.result);
-    let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, closing, .. } =
+    let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, bonuses, refunds, closing, .. } =
         expected_books(&own, row);
     pb::StatementRow {
         day,
@@ -237,6 +247,8 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
         opening,
         deposits,
         withdrawals,
+        bonuses,
+        refunds,
         result,
         closing,
         currency: entries[0].currency.clone(),

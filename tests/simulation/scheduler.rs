@@ -243,6 +243,7 @@ impl Store for SimulatedStore {
             log: self,
             staff: self,
             clocks: self,
+            lease: self,
             catch_up: Some(self),
             heartbeat: Some(self),
             ..self.store.parts()

@@ -135,6 +135,15 @@ pub fn withdraw(number: i32, amount: i64) -> pb::WithdrawRequest {
     pb::WithdrawRequest { player_id: player(number), amount, request_id: fresh_id(), ..Default::default() }
 }
 
+pub fn bonus(number: i32, amount: i64) -> pb::PayFromHouseRequest {
+    let r#type = pb::TransferType::Bonus.into();
+    pb::PayFromHouseRequest { player_id: player(number), amount, request_id: fresh_id(), r#type, ..Default::default() }
+}
+
+pub fn deposit_for_house(amount: i64) -> pb::DepositRequest {
+    pb::DepositRequest { player_id: "house".to_owned(), ..deposit(1, amount) }
+}
+
 pub fn collect_rake() -> pb::CollectRakeRequest {
     pb::CollectRakeRequest { table_id: TABLE.to_owned(), request_id: fresh_id() }
 }

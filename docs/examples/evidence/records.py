@@ -9,7 +9,7 @@ from verify_proof import CARDS, Refused, Unreadable, check, sha256
 from .protobuf import Malformed, Message, decode, encode, validate
 from .schema import HAND_RECORD
 
-NEWEST_FORMAT = 5
+NEWEST_FORMAT = 6
 SALT_BYTES = 16
 ID_BYTES = 16
 # Each prefix is a letter for what follows, and the length of an id.

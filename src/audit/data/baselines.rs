@@ -19,7 +19,7 @@ use crate::ledger::{TableId, WalletKey};
 
 /// The version of the audit's checks. Increment it whenever a check of the records is added or the format of a
 /// baseline changes. An older program then needs a full audit before it can continue.
-pub(crate) const CHECKS_VERSION: u32 = 5;
+pub(crate) const CHECKS_VERSION: u32 = 6;
 
 /// The oldest version of the checks whose baselines an incremental audit accepts. Raising it makes every nightly job
 /// fail until a full audit is run.

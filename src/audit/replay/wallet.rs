@@ -3,6 +3,7 @@
 use super::job::ReplayJob;
 use crate::audit::checks::books::BooksEntry;
 use crate::audit::checks::chips::compare_wallet;
+use crate::audit::checks::house_payments::check_other_side;
 use crate::audit::checks::log::sequence::{ComparedLeaves, LeafSequence};
 use crate::audit::checks::log::series::LeafSeries;
 use crate::audit::checks::pins::PinnedColumn;
@@ -12,7 +13,7 @@ use crate::audit::data::{Finding, FindingLocation, WalletBaseline};
 use crate::engine::Chips;
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::{Transfer, WalletKey};
-use crate::record::{ChainedRecord, Micros, Seq, Stream};
+use crate::record::{ChainedRecord, Micros, Seq, Stream, WalletRecord};
 use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransferScope};
 
@@ -71,6 +72,9 @@ async fn replay_wallet(
         if !is_covered_by_table_check(job.inputs, tables, &next.transfer) {
             compare_with_table(job.inputs, job.findings, at.record(seq), &next).await?;
         }
+        if let Some(record) = &signed {
+            check_other_side(job.inputs, job.findings, at.record(seq), record).await?;
+        }
         let position = leaves
             .compare_with_leaf(
                 job.inputs,
@@ -82,7 +86,7 @@ async fn replay_wallet(
         let stored_at = next.stored.stored_at;
         stored_times.check_value(job.findings, seq.0, stored_at.0, leaves.is_logged(seq.0));
         match &signed {
-            Some(transfer) => {
+            Some(WalletRecord { transfer, .. }) => {
                 job.add_books_entry(&at.record(seq), BooksEntry::from_transfer(transfer, stored_at), position);
             }
             None => job.add_unreadable_entry(),
@@ -134,15 +138,14 @@ fn is_covered_by_table_check(inputs: &Inputs<'_>, tables: &ComparedLeaves, trans
     seq.0 > baseline_seq && (inputs.starting_baselines().is_none() || tables.was_replayed(&LeafSeries::Table(table)))
 }
 
-/// Replays the wallet's next transfer, and calls the checks on its signed record. Returns the transfer in that record,
-/// if the record is valid.
+/// Replays the wallet's next transfer, and calls the checks on its signed record. Returns that record, if it is valid.
 fn replay_transfer(
     job: &mut ReplayJob<'_>,
     at: &FindingLocation,
     wallet: &mut PlayedWallet,
     timelines: &mut [LatestTimestamp; 2],
     next: &StoredTransfer,
-) -> Option<Transfer> {
+) -> Option<WalletRecord> {
     job.count_record();
     let sealed = &next.stored.record;
     match wallet.take(sealed) {
@@ -158,18 +161,18 @@ fn replay_transfer(
                 job.notes.exclusions.note_withdrawal(job.shared.staff, &at, &record, next.stored.stored_at);
             }
 
-            // Take the reference from the record, because the row has no column for it.
-            let copy = Transfer { reference: record.transfer.reference.clone(), ..next.transfer.clone() };
+            // Take the reference and the payee from the record, because the row has no columns for them.
+            let Transfer { reference, payee, .. } = record.transfer.clone();
+            let copy = Transfer { reference, payee, ..next.transfer.clone() };
             job.findings.compare_stored_value(&at, "the transfer in its row", &copy, &record.transfer);
 
-            // Check the actor only for deposits and withdrawals. A transfer at a table has the same actor as its
-            // table record.
+            // Check the actor only for payments. A transfer at a table has the same actor as its table record.
             if record.transfer.kind.table().is_none()
                 && let Err(what) = check_payment_actor(&record.origin)
             {
                 job.findings.add(Finding::Replay { at, what });
             }
-            Some(record.transfer)
+            Some(record)
         }
         Err(wrong) => {
             job.findings.report_invalid_record(at, &Stream::Wallet(wallet.key.clone()), wallet.tip, sealed, wrong);

@@ -13,6 +13,7 @@ pub(super) mod listen;
 pub(super) mod live_room;
 pub(super) mod log_history;
 pub(super) mod log_keys;
+pub(super) mod period;
 pub(super) mod room_config;
 pub(super) mod staff;
 pub(super) mod times;

@@ -48,9 +48,14 @@ impl OpeningArgs {
             Some(auditor) => auditor.clone(),
             None => source.caller_name().await?.unwrap_or_else(os::login_name),
         };
-        let request_id = hex::encode(World::system().random::<16>()?);
-        Ok(Some(pb::OpenDeckOptions { opened_by, reason, request_id, quiet: self.quiet }))
+        let options = pb::OpenDeckOptions { opened_by, reason, request_id: String::new(), quiet: self.quiet };
+        with_new_request_id(options).map(Some)
     }
+}
+
+/// Returns the same options for another opening.
+pub(super) fn with_new_request_id(options: pb::OpenDeckOptions) -> anyhow::Result<pb::OpenDeckOptions> {
+    Ok(pb::OpenDeckOptions { request_id: hex::encode(World::system().random::<16>()?), ..options })
 }
 
 /// Calls `OpenDeck`.

@@ -4,9 +4,10 @@ use jiff::tz::TimeZone;
 use uuid::Uuid;
 
 use super::names::TableNames;
-use super::options::{Format, ListArgs, ListCurrencyArgs, PeriodArgs};
+use super::options::{Format, ListArgs, ListCurrencyArgs};
 use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
+use crate::cli::args::period::PeriodArgs;
 use crate::cli::args::{parse_player, zone};
 use crate::cli::output::{advise, warn};
 use crate::client::FailedCall;
@@ -162,7 +163,7 @@ pub(in crate::cli) struct HandsArgs {
 
 /// Prints the hands.
 pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
-    let period = args.period.resolve(args.list.format())?;
+    let period = args.period.resolve(args.list.format().shows_zone())?;
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
@@ -229,7 +230,7 @@ pub(in crate::cli) struct TransfersArgs {
 
 /// Prints the transfers.
 pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Result<u8> {
-    let period = args.period.resolve(args.list.format())?;
+    let period = args.period.resolve(args.list.format().shows_zone())?;
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
@@ -272,7 +273,7 @@ pub(in crate::cli) struct PaymentsArgs {
 
 /// Prints the deposits and withdrawals.
 pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result<u8> {
-    let period = args.period.resolve(args.list.format())?;
+    let period = args.period.resolve(args.list.format().shows_zone())?;
     let service = args.service.connect().await?;
 
     let currency = args.currency.select(args.list.format(), args.caller.is_some());

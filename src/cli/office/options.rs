@@ -1,58 +1,11 @@
 //! Options shared by the back-office commands. They have the same names as the options of `export`.
 
-use jiff::tz::TimeZone;
-
-use crate::cli::args::times::{Period, Time, now_in};
-use crate::cli::args::{parse_currency, zone};
-use crate::cli::output::advise;
+use crate::cli::args::parse_currency;
 use crate::engine::Currency;
 
-#[derive(Clone, Debug, clap::Args)]
-pub(super) struct PeriodArgs {
-    /// The start of the period: 2027-01-31, "2027-01-31 18:00", today, yesterday, 7d, 12h, or RFC 3339.
-    #[arg(long, value_name = "TIME")]
-    from: Option<Time>,
-    /// The end of the period, exclusive. A date means the start of that day, so the day itself is excluded.
-    #[arg(long, value_name = "TIME")]
-    until: Option<Time>,
-    /// Select one whole day: 2027-01-31, today or yesterday. Any other time, such as 7d, selects the day it falls on.
-    #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
-    day: Option<Time>,
-    #[command(flatten)]
-    zone: ZoneArgs,
-}
-
-impl PeriodArgs {
-    /// Whether an option limits the period.
-    pub const fn is_limited(&self) -> bool {
-        self.from.is_some() || self.until.is_some() || self.day.is_some()
-    }
-
-    /// Resolves the options to a period, relative to the current time.
-    pub fn resolve(&self, format: Format) -> anyhow::Result<Period> {
-        let now = now_in(self.zone.resolve(format))?;
-        match self.day {
-            Some(day) => Period::day_containing(day, &now),
-            None => Period::between(self.from, self.until, &now),
-        }
-    }
-}
-
-#[derive(Clone, Debug, clap::Args)]
-pub(super) struct ZoneArgs {
-    /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
-    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
-    time_zone: Option<TimeZone>,
-}
-
-impl ZoneArgs {
-    pub fn resolve(&self, format: Format) -> TimeZone {
-        let time_zone = self.time_zone.clone().unwrap_or_else(zone::system_zone);
-        // Unlike text and JSON, CSV output does not state its time zone, so tell a user at a terminal.
-        if format == Format::Csv && self.time_zone.is_none() {
-            advise(&format!("times and days are in {}", zone::name(&time_zone)));
-        }
-        time_zone
+impl Format {
+    pub fn shows_zone(self) -> bool {
+        self != Format::Csv
     }
 }
 

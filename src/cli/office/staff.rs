@@ -51,6 +51,13 @@ progress continue, and players can leave and withdraw. The stop lasts until `res
 If no dealer is running, use `razz-dealer recover --stop-play` instead.";
 const RESUME_PLAY_HELP: &str = "\
 Automatic deals continue, and so does each tournament's clock, unless that tournament is also paused.";
+const END_LEASE_HELP: &str = "\
+If the lease has lapsed, the clocks run again, and players who cannot reach the room are timed out. A gateway that still
+renews the lease begins a new one within a second.
+
+Requires the role operator or platform.
+
+Exit codes: 0 success, 2 wrong usage or the service rejected the request, 3 the service is unavailable.";
 const REVOKE_HELP: &str = "\
 The caller's open calls and streams are ended. Tokens issued afterwards are accepted, so also disable the account at
 your identity provider. Certificates, and tokens without an `iat` claim, are rejected until you run `tokens restore`.
@@ -159,6 +166,9 @@ pub(in crate::cli) enum StaffCommand {
     /// Resume play after a stop.
     #[command(after_help = build_help(RESUME_PLAY_HELP, "operator or platform"))]
     ResumePlay(OptionalReasonArgs),
+    /// End the platform's lease, so that clocks no longer wait while the platform is down.
+    #[command(after_help = END_LEASE_HELP)]
+    EndLease(ServiceArgs),
 }
 
 #[derive(Clone, Debug, clap::Subcommand)]
@@ -226,6 +236,11 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
             let response = service.connect().await?.call(pb::ResumePlayRequest { reason, request_id }).await?;
             let outcome = if response.play_stopped { "play was resumed, but is stopped again" } else { "play goes on" };
             print_outcome(response.record, outcome)
+        }
+        StaffCommand::EndLease(service) => {
+            service.connect().await?.call(pb::EndLeaseRequest {}).await?;
+            say!("there is no lease now, so clocks run whether or not the platform is up");
+            CLEAN
         }
     })
 }

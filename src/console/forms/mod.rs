@@ -23,7 +23,7 @@ use super::html::widgets;
 use super::http::{self, PageResult};
 use crate::client::{Problem, ProblemKind};
 
-const FORMS: [&Form; 21] = [
+const FORMS: [&Form; 24] = [
     &game::START,
     &settings::CREATE,
     &settings::CHANGE,
@@ -33,6 +33,8 @@ const FORMS: [&Form; 21] = [
     &seats::REMOVE,
     &wallets::DEPOSIT,
     &wallets::WITHDRAW,
+    &wallets::PAY_BONUS,
+    &wallets::PAY_REFUND,
     &wallets::COLLECT_RAKE,
     &hands::VOID,
     &hands::OPEN_DECK,
@@ -45,6 +47,7 @@ const FORMS: [&Form; 21] = [
     &staff::RESUME,
     &staff::STOP_PLAY,
     &staff::RESUME_PLAY,
+    &staff::END_LEASE,
 ];
 
 fn find_form(page: &PageContext, name: &str) -> PageResult<&'static Form> {

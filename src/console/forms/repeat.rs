@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 
 use super::form::{Form, parse_number};
+use super::wallets::PAY_BONUS;
 use crate::console::context::PageContext;
 use crate::console::html::format;
 use crate::pb::{self, TransferType};
@@ -16,6 +17,8 @@ pub async fn warn_of_equal_payment(page: &PageContext, form: &Form) -> Option<Ma
     let (noun, kind, is_seizure) = match form.method {
         "Deposit" => ("deposit", TransferType::Deposit, false),
         "Withdraw" => ("withdrawal", TransferType::Withdrawal, false),
+        "PayFromHouse" if form.name == PAY_BONUS.name => ("bonus", TransferType::Bonus, false),
+        "PayFromHouse" => ("refund", TransferType::Refund, false),
         "SeizeChips" => ("seizure", TransferType::Withdrawal, true),
         _ => return None,
     };

@@ -153,7 +153,8 @@ async fn add_chips(page: &PageContext) -> PageResult {
 
 async fn leave_seat(page: &PageContext, play_on: bool) -> PageResult {
     let [table_id, player_id, request_id] = table_player_request_ids(page);
-    let request = pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on };
+    let request =
+        pb::LeaveSeatRequest { table_id, player_id, request_id, after_hand: !play_on, play_on, cancellable: false };
     let guests = call!(page, tables.leave_seat(request))?.table.and_then(|table| table.settings?.guests);
     // After leaving, a player who is not a guest can no longer see the private table, so redirect to the start page.
     let loses_access =

@@ -156,6 +156,23 @@ pub const RESUME_PLAY: Form = Form {
     run: |page| Box::pin(resume_play(page)),
 };
 
+pub const END_LEASE: Form = Form {
+    name: "end-lease",
+    title: "End the lease",
+    effect: "Clocks run again, so players who cannot reach the room are timed out. The platform's next renewal begins \
+             a new lease.",
+    method: "EndLease",
+    subject: Subject::Room,
+    fields: &[],
+    needs_confirmation: true,
+    run: |page| Box::pin(end_lease(page)),
+};
+
+async fn end_lease(page: &PageContext) -> PageResult {
+    call!(page, server.end_lease(pb::EndLeaseRequest {}))?;
+    Ok(redirect_to_result(page, "/", &[]))
+}
+
 fn staff_request_params(page: &PageContext, subject: &str) -> [String; 3] {
     [subject, "reason", "request_id"].map(|name| page.param(name))
 }

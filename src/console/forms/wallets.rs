@@ -3,7 +3,7 @@
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result};
 use crate::console::context::PageContext;
 use crate::console::http::{PageResult, Response, redirect};
-use crate::pb;
+use crate::pb::{self, TransferType};
 
 /// How often a withdrawal is tried. Each failure means that another transfer of the same wallet was booked first.
 const MAX_ATTEMPTS: u32 = 100;
@@ -36,6 +36,25 @@ pub const WITHDRAW: Form = Form {
     fields: PAYMENT_FIELDS,
     needs_confirmation: true,
     run: |page| Box::pin(withdraw(page)),
+};
+
+pub const PAY_BONUS: Form = Form {
+    name: "pay-bonus",
+    title: "Pay a bonus",
+    effect: "Moves chips from the house's wallet to a player's, such as rakeback or a prize. It is not a deposit.",
+    method: "PayFromHouse",
+    subject: Subject::Wallet,
+    fields: PAYMENT_FIELDS,
+    needs_confirmation: true,
+    run: |page| Box::pin(pay_from_house(page, TransferType::Bonus)),
+};
+
+pub const PAY_REFUND: Form = Form {
+    name: "pay-refund",
+    title: "Refund",
+    effect: "Moves chips from the house's wallet to a player's, to make up for a loss. It is not a deposit.",
+    run: |page| Box::pin(pay_from_house(page, TransferType::Refund)),
+    ..PAY_BONUS
 };
 
 pub const COLLECT_RAKE: Form = Form {
@@ -74,6 +93,14 @@ async fn withdraw(page: &PageContext) -> PageResult {
             response => return Ok(redirect_to_wallet(page, response?.wallet)),
         }
     }
+}
+
+async fn pay_from_house(page: &PageContext, kind: TransferType) -> PageResult {
+    let [player_id, currency, reference, request_id] =
+        ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
+    let amount = parse_number(&page.params, "amount").unwrap_or_default();
+    let request = pb::PayFromHouseRequest { player_id, amount, request_id, r#type: kind.into(), currency, reference };
+    Ok(redirect_to_wallet(page, call!(page, wallets.pay_from_house(request))?.wallet))
 }
 
 async fn collect_rake(page: &PageContext) -> PageResult {

@@ -87,7 +87,13 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
         return Ok(render_no_chips(&notices, OWED_NOTE));
     }
 
-    let flows = [("Deposits", total.deposits), ("Withdrawals", total.withdrawals), ("Rake", total.rake)];
+    let flows = [
+        ("Deposits", total.deposits),
+        ("Withdrawals", total.withdrawals),
+        ("Rake", total.rake),
+        ("Bonuses", total.bonuses),
+        ("Refunds", total.refunds),
+    ];
     let places = [
         ("In players' wallets", opening.in_wallets, closing.in_wallets),
         ("At seats", opening.at_seats, closing.at_seats),
@@ -97,7 +103,17 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     ];
     let places = places.map(|(name, opening, closing)| [widgets::plain_text(name), amount(opening), amount(closing)]);
 
-    let headings = ["Day", "#Opening", "#Deposits", "#Withdrawals", "#Rake", "#Closing", "#Owed to players"];
+    let headings = [
+        "Day",
+        "#Opening",
+        "#Deposits",
+        "#Withdrawals",
+        "#Rake",
+        "#Bonuses",
+        "#Refunds",
+        "#Closing",
+        "#Owed to players",
+    ];
     let days = report.rows.iter().map(|row| {
         let [opening, closing] = [row.opening, row.closing].map(Option::unwrap_or_default);
         [
@@ -106,6 +122,8 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
             amount(row.deposits),
             amount(row.withdrawals),
             amount(row.rake),
+            amount(row.bonuses),
+            amount(row.refunds),
             amount(closing.total),
             amount(closing.in_wallets.saturating_add(closing.at_seats)),
         ]
@@ -116,6 +134,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
         (widgets::render_key_figures(&flows.map(|(name, chips)| (name, amount(chips)))))
         (widgets::data_table(["Chips", "#Opening", "#Closing"], places.into_iter(), ""))
         p.muted { "The room owes its players the chips in their wallets and at seats. Withdrawals include seizures." }
+        p.muted { "Bonuses and refunds come from the house's wallet, so they do not change the total." }
         p.muted { (OWED_NOTE) }
         (widgets::data_table(headings, days, NO_DAYS))
         (links::pager(page, "days", &report.next_page_token))
@@ -128,7 +147,7 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
 
     let total = report.total.unwrap_or_default();
     let notices = render_notices(report.coverage, total.provisional, total.standby_behind);
-    if total.opening.unwrap_or_default().total == 0 && total.deposits == 0 {
+    if [total.opening.unwrap_or_default().total, total.deposits, total.bonuses, total.refunds] == [0; 4] {
         return Ok(render_no_chips(&notices, STATEMENT_NOTE));
     }
 
@@ -137,14 +156,17 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
             ("Opening", amount(row.opening.unwrap_or_default().total)),
             ("Deposits", amount(row.deposits)),
             ("Withdrawals", amount(row.withdrawals)),
+            ("Bonuses", amount(row.bonuses)),
+            ("Refunds", amount(row.refunds)),
             ("Result", format::gain_or_loss(row.result)),
             ("Closing", amount(row.closing.unwrap_or_default().total)),
         ]
     };
-    let headings = ["Day", "#Opening", "#Deposits", "#Withdrawals", "#Result", "#Closing"];
+    let headings = ["Day", "#Opening", "#Deposits", "#Withdrawals", "#Bonuses", "#Refunds", "#Result", "#Closing"];
     let days = report.rows.iter().map(|row| {
-        let [opening, deposits, withdrawals, result, closing] = figures(row).map(|(_, figure)| figure);
-        [widgets::plain_text(&row.day), opening, deposits, withdrawals, result, closing]
+        let [opening, deposits, withdrawals, bonuses, refunds, result, closing] =
+            figures(row).map(|(_, figure)| figure);
+        [widgets::plain_text(&row.day), opening, deposits, withdrawals, bonuses, refunds, result, closing]
     });
 
     Ok(html! {

@@ -48,6 +48,8 @@ pub async fn page(page: &PageContext) -> PageResult {
                         a.button href=(url("/pair", &[("a", id), ("currency", currency)])) { "Compare with a player" }
                     }
                     (links::form_button(page, "Deposit", "deposit", "Deposit", &wallet))
+                    (links::form_button(page, "PayFromHouse", "pay-bonus", "Pay a bonus", &wallet))
+                    (links::form_button(page, "PayFromHouse", "pay-refund", "Refund", &wallet))
                 }
                 @if page.has_role(if is_house { Role::Operator } else { Role::Cashier }) {
                     (links::form_button(page, "Withdraw", "withdraw", "Withdraw", &wallet))
@@ -131,12 +133,20 @@ async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResu
             TransferType::BuyIn => "Buy-in",
             TransferType::CashOut => "Cash-out",
             TransferType::Rake => "Rake",
+            TransferType::Bonus => "Bonus",
+            TransferType::Refund => "Refund",
             TransferType::Unspecified => "Other",
         };
         [
             format::time(context, transfer.time),
             html! { span.nowrap { (kind) } (format::actor_note(transfer.actor.as_ref())) },
-            html! { (names.link(context, &transfer.table_id)) (format::text(&transfer.reference)) },
+            html! {
+                (names.link(context, &transfer.table_id))
+                @if !transfer.paid_player_id.is_empty() {
+                    "To " (links::player(context, &transfer.paid_player_id, &transfer.currency)) " "
+                }
+                (format::text(&transfer.reference))
+            },
             format::gain_or_loss(transfer.amount),
             amount(transfer.balance),
         ]

@@ -34,6 +34,7 @@ pub async fn page(page: &PageContext) -> PageResult {
             }
         }
         @if page.caller.play_stopped { (staff::stop_notice(page)) }
+        @if page.caller.lease_status() == pb::LeaseStatus::Lapsed { (staff::lapse_notice(page)) }
         @if page.may_call("ListTables") { (render_tables(page).await?) }
         @if page.may_call("GetBooks") { (filter::render(page, &[("currency", "Currency of the figures")], &[]).await) }
         (deferred::render_reports(page, render_figures(page)).await)

@@ -105,6 +105,17 @@ pub fn stop_notice(page: &PageContext) -> Markup {
     }
 }
 
+/// Renders the notice that the platform's lease has lapsed.
+pub fn lapse_notice(page: &PageContext) -> Markup {
+    html! {
+        p.notice.warn role="status" {
+            "The platform has not renewed its lease since " (format::time(page, page.caller.lease_renew_time))
+            ". Until it does, nobody is timed out, no hand is dealt automatically, and no level passes. "
+            (links::form_button(page, "EndLease", "end-lease", "End the lease", &[]))
+        }
+    }
+}
+
 /// Renders whether and why a player is suspended, with links to the forms that change the suspension.
 pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageResult<Markup> {
     let open = cases::list_open_cases(page, player).await?;

@@ -9,7 +9,7 @@ import { HAND_RECORD, SCRIPTED } from "./schema.js";
 
 /** @typedef {Awaited<ReturnType<typeof readHand>>} Hand */
 
-const NEWEST_FORMAT = 5;
+const NEWEST_FORMAT = 6;
 const NOT_IN_NAME = /[\p{Cc}\u2028-\u202e\u2066-\u2069]|^\p{White_Space}|\p{White_Space}$/u;
 const INVISIBLE = /^([\s\xad\u061c\u115f\u1160\u200b-\u200f\u2060-\u2064\u2800\u3164\uffa0]|[\ufe00-\ufe0f])+$/;
 

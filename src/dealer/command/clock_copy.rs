@@ -37,14 +37,14 @@ pub(super) async fn read_clock(state: &State, key: &TournamentKey) -> Result<(To
     Ok((stored.map_or(TournamentClock::new(key.start), |stored| stored.clock), now))
 }
 
-/// Applies a stop of play, or its end, to a clock that was read at `now`. The status is read after the clock and never
-/// from the cache, because an older status would undo what another dealer has applied.
+/// Applies a stop of play or a lapse, or their end, to a clock that was read at `now`. The status is read after the
+/// clock and never from the cache, because an older status would undo what another dealer has applied.
 pub(super) async fn follow_play(
     state: &State,
     clock: TournamentClock,
     now: Micros,
 ) -> Result<TournamentClock, StoreError> {
-    Ok(clock.follow_play(state.read_play_status(now).await?, now))
+    Ok(clock.follow_play(state.read_interruptions(now).await?.combined(), now))
 }
 
 /// Accounts for any stop or outage, applies `change`, and returns the new clock. Writes nothing if the clock is

@@ -90,7 +90,7 @@ impl InFlightCommit {
             state.timers.unfollow(after.id);
         }
         if is_only_change {
-            state.timers.update_after_commit(before, &after, state.play.last_read());
+            state.timers.update_after_commit(before, &after, state.interruptions());
         } else {
             state.timers.schedule_table_recheck(after.id);
         }
@@ -111,7 +111,7 @@ impl Drop for InFlightCommit {
             if self.must_follow {
                 self.state.timers.follow(&self.before);
             }
-            if self.before.next_task(self.state.play.last_read()).is_some() {
+            if self.before.next_task(self.state.interruptions()).is_some() {
                 self.state.timers.schedule_table_recheck(self.before.id);
             }
             self.hub.schedule_catch_up(self.before.id);

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use super::clock_copy::read_clock;
 use super::context::RequestContext;
 use super::cut;
 use super::request::TableRequest;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::dealer::state::{BorrowedHand, CachedTable, NextDeck, QueueWait, State, Task, TurnFairness};
 use crate::dealer::view::show;
-use crate::engine::{CallerKind, Command, Event, LeaveCause, TableCommand, TableEvent};
+use crate::engine::{CallerKind, Command, Event, Interruptions, LeaveCause, PlayStatus, TableCommand, TableEvent};
 use crate::record::{DEALER, Micros, Seq};
 
 /// The events that a command causes, grouped by the kind of commit that stores them.
@@ -50,19 +51,32 @@ pub(super) async fn decide_request(
         )));
     }
 
-    match decide_effect(state, cached, context, request, arrived).await? {
-        Decision::Commit(_, at) if is_from_dealer && !is_still_due(cached, request, at) => Ok(Decision::NothingToDo),
-        decision => Ok(decision),
+    let decision = decide_effect(state, cached, context, request, arrived).await?;
+    match decision {
+        Decision::Commit(_, at) if is_from_dealer => {
+            let waits_for_platform = is_clock || request.is_deal();
+            let lapse = if waits_for_platform { state.lapse_for_command(at).await? } else { PlayStatus::NeverStopped };
+            Ok(if is_still_due(cached, request, at, lapse) { decision } else { Decision::NothingToDo })
+        }
+        _ => Ok(decision),
     }
 }
 
 /// Whether a request that the dealer itself issued is still due. While the request waited for the table's lock, a
-/// player may have returned or disconnected, or the settings may have changed.
-fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros) -> bool {
-    let due = cached.scheduled_hand_task().filter(|scheduled| cached.pending_due_time(*scheduled, now).is_none());
+/// player may have returned or disconnected, the settings may have changed, or the lease may have lapsed.
+fn is_still_due(cached: &CachedTable, request: &TableRequest, now: Micros, lapse: PlayStatus) -> bool {
+    let unbroken_since = lapse.running_since();
+    if unbroken_since > now {
+        return false;
+    }
+
+    let due = cached.scheduled_hand_task(lapse).filter(|scheduled| cached.pending_due_time(*scheduled, now).is_none());
+    let has_lapsed_in_turn = cached.latest_hand().is_some_and(|hand| unbroken_since > hand.moved_at);
     match request {
         // Compare the times directly. Setting the system clock back makes all tasks due, but must not end a turn.
-        TableRequest::TimeOut { .. } => due.is_some_and(|scheduled| scheduled.at <= now),
+        TableRequest::TimeOut { .. } => {
+            due.is_some_and(|scheduled| scheduled.at <= now && (scheduled.task != Task::TimeOut || !has_lapsed_in_turn))
+        }
         TableRequest::RestartClock { .. } => due.is_some_and(|scheduled| scheduled.task == Task::TimeOut),
         TableRequest::Settle { .. } => due.is_some() || cached.table.hand().opening().settings.settle_after_ms == 0,
         TableRequest::Deal { .. } | TableRequest::DealInPause { .. } | TableRequest::EndCut { .. } => due.is_some(),
@@ -93,7 +107,7 @@ async fn decide_effect(
     Ok(match request {
         TableRequest::Deal { hand } | TableRequest::DealInPause { hand } => {
             let during_pause = matches!(request, TableRequest::DealInPause { .. });
-            Box::pin(decide_deal(state, cached, *hand, during_pause)).await?
+            Box::pin(decide_deal(state, cached, context, *hand, during_pause)).await?
         }
         TableRequest::Act { hand, player, action, expected_seq } => {
             let latest = hand_awaiting_action(cached, *hand)?;
@@ -158,6 +172,7 @@ async fn decide_effect(
 async fn decide_deal(
     state: &State,
     cached: &CachedTable,
+    context: &RequestContext,
     hand: u64,
     during_pause: bool,
 ) -> Result<Decision, DealerError> {
@@ -167,8 +182,11 @@ async fn decide_deal(
     if state.play.last_read().is_stopped() {
         check_play_not_stopped(state, cached, state.now()).await?;
     }
-    if !during_pause {
-        table.check_not_paused()?;
+    if !during_pause
+        && let Err(paused) = table.check_not_paused()
+        && (context.actor == DEALER || is_paused_by_staff(state, cached).await?)
+    {
+        return Err(paused.into());
     }
 
     let next = state.next_deck(cached, hand)?;
@@ -179,6 +197,12 @@ async fn decide_deal(
     Ok(Decision::Commit(Effect::Deal(events, Box::new(next)), at))
 }
 
+/// Whether `PauseTournament` has halted the table's clock. A lapse halts it too, but must reject no call.
+async fn is_paused_by_staff(state: &State, cached: &CachedTable) -> Result<bool, DealerError> {
+    let Some(key) = cached.table.state().clock_key() else { return Ok(true) };
+    Ok(read_clock(state, &key).await?.0.is_paused())
+}
+
 async fn check_play_not_stopped(state: &State, cached: &CachedTable, at: Micros) -> Result<(), DealerError> {
     if state.play_status_for_command(at).await?.is_stopped() {
         return Err(DealerError::PlayStopped { is_tournament: cached.table.state().settings.tournament.is_some() });
@@ -186,8 +210,8 @@ async fn check_play_not_stopped(state: &State, cached: &CachedTable, at: Micros)
     Ok(())
 }
 
-/// Rejects a table event that a stop of play forbids at the time `at`. A tournament's moves and rebuys are allowed,
-/// because its director could otherwise be left with a player between two tables.
+/// Rejects a table event that a stop of play or a lapse forbids at the time `at`. A tournament's moves and rebuys are
+/// allowed, because its director could otherwise be left with a player between two tables.
 pub(super) async fn check_event_against_stop(
     state: &State,
     cached: &CachedTable,
@@ -200,7 +224,8 @@ pub(super) async fn check_event_against_stop(
             check_play_not_stopped(state, cached, at).await
         }
         TableEvent::SeatLeft { cause: LeaveCause::Idle, .. } => {
-            let earliest = state.play_status_for_command(at).await?.earliest_idle_deadline(settings.sit_out_limit_ms);
+            let (stop, lapse) = (state.play_status_for_command(at).await?, state.lapse_for_command(at).await?);
+            let earliest = Interruptions { stop, lapse }.combined().earliest_deadline(settings.sit_out_limit_ms);
             if earliest.is_none_or(|earliest| at < earliest) {
                 return Err(DealerError::PlayStopped { is_tournament: false });
             }
@@ -250,6 +275,8 @@ async fn decide_action_or_timeout(
         // Do not charge the player for the time that the action spent waiting for other commands.
         let acted_at = arrived.map_or(at, |arrived| arrived.max(hand.moved_at).min(at));
         if let Some(charge) = cached.time_bank_charge(acted_at) {
+            // This also updates the cached lease, which decides whether the turn was fair.
+            let is_lease_known = state.lapse_for_command(acted_at).await.is_ok();
             let is_charged = match state.turn_fairness(cached, acted_at, state.timers.queue_wait(cached.id)) {
                 TurnFairness::Fair => true,
                 // If the turn has expired, the timer job has already found the time-out fair, so charge the time bank
@@ -257,7 +284,7 @@ async fn decide_action_or_timeout(
                 TurnFairness::Stalled => is_expired,
                 TurnFairness::Interrupted => false,
             };
-            if is_charged {
+            if is_charged && is_lease_known {
                 events.insert(0, charge);
             }
         }

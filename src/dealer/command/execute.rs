@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tokio::sync::{MutexGuard, SemaphorePermit};
+
 use super::MAX_ATTEMPTS;
 use super::clock_copy::copy_clock_to_table;
 use super::commit::commit;
@@ -15,6 +17,7 @@ use super::timely_actions::{self, SettlementPlan};
 use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
 use crate::dealer::error::DealerError;
+use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{BorrowedHand, CachedTable, Slot, State};
 use crate::engine::{Event, TableEvent};
 use crate::ledger::TableId;
@@ -87,19 +90,36 @@ pub(super) async fn execute_with_checks(
         .await
         .inspect_err(|error| timely_actions::record_overload_delay(state, table, request, arrived, error))?;
 
-    let mut must_defer_settlement = false;
-    for _ in 0..MAX_ATTEMPTS {
-        match command.try_execute_once(must_defer_settlement).await {
-            Ok(Attempt::Done(result)) => return Ok(result),
-            Ok(Attempt::Retry) => {}
-            Ok(Attempt::RetryWithoutSettlement) => must_defer_settlement = true,
-            Err(error) => {
-                state.record_if_outage(&error);
-                return Err(error);
-            }
-        }
+    command.run().await
+}
+
+/// Holds a table's lock for several requests of one call, so that no other command of this dealer comes between them.
+pub(super) struct LockedTable<'a> {
+    dealer: &'a Dealer,
+    table: TableId,
+    slot: &'a Arc<Slot>,
+    _guards: (SemaphorePermit<'a>, SemaphorePermit<'a>, MutexGuard<'a, ()>),
+}
+
+impl<'a> LockedTable<'a> {
+    pub async fn acquire(dealer: &'a Dealer, table: TableId, slot: &'a Arc<Slot>) -> Result<Self, DealerError> {
+        let permit = dealer.state.permits.try_acquire_command()?;
+        let guards = (permit, slot.commands.try_acquire()?, lock_with_timeout(&slot.writer).await?);
+        check_cancelled()?;
+        Ok(LockedTable { dealer, table, slot, _guards: guards })
     }
-    Err(DealerError::Busy)
+
+    /// Like [`execute_with_checks`].
+    pub async fn execute(
+        &self,
+        checks: Checks,
+        context: &RequestContext,
+        request: &TableRequest,
+    ) -> Result<CommandResult, DealerError> {
+        let LockedTable { dealer, table, slot, .. } = *self;
+        let (state, hash) = (&*dealer.state, request.hash());
+        Command { dealer, state, table, slot, context, request, hash, arrived: None, checks }.run().await
+    }
 }
 
 /// A request to a table, with everything needed to execute it.
@@ -135,6 +155,23 @@ enum Original {
 /// The fast path, which uses the cached table and commits without reading the store. It boxes its calls to the slow
 /// paths, because they would otherwise enlarge the future of every command.
 impl Command<'_> {
+    /// Executes the command. The caller has admitted it, and normally holds the table's lock.
+    async fn run(&self) -> Result<CommandResult, DealerError> {
+        let mut must_defer_settlement = false;
+        for _ in 0..MAX_ATTEMPTS {
+            match self.try_execute_once(must_defer_settlement).await {
+                Ok(Attempt::Done(result)) => return Ok(result),
+                Ok(Attempt::Retry) => {}
+                Ok(Attempt::RetryWithoutSettlement) => must_defer_settlement = true,
+                Err(error) => {
+                    self.state.record_if_outage(&error);
+                    return Err(error);
+                }
+            }
+        }
+        Err(DealerError::Busy)
+    }
+
     /// Tries once to decide and commit the command.
     async fn try_execute_once(&self, must_defer_settlement: bool) -> AttemptResult {
         let cached = match self.slot.latest() {

@@ -14,6 +14,7 @@ mod decide;
 mod decks;
 mod execute;
 mod hands;
+mod lease;
 mod new_terms;
 mod play_stop;
 mod prepare;

@@ -2,7 +2,7 @@
 
 use super::MAX_ATTEMPTS;
 use super::context::RequestContext;
-use super::execute::{Checks, execute, execute_with_checks};
+use super::execute::{Checks, LockedTable};
 use super::request::{SettingsUpdate, TableRequest};
 use super::rights::Rights;
 use crate::dealer::Dealer;
@@ -11,10 +11,12 @@ use crate::dealer::state::CachedTable;
 use crate::dealer::view::{TableResponse, show};
 use crate::engine::{Occupant, Rejection, Seat, TableCommand, Viewer};
 use crate::ledger::TableId;
+use crate::telemetry;
 
 impl Dealer {
     /// Sits all players out, and updates the settings. The update is tried first, so neither an invalid request nor a
-    /// late retry sits anybody out.
+    /// late retry sits anybody out. The table stays locked throughout, or bots that sit in at once would keep undoing
+    /// it.
     pub(crate) async fn sit_out_and_update(
         &self,
         rights: Rights,
@@ -24,16 +26,20 @@ impl Dealer {
     ) -> Result<TableResponse, DealerError> {
         let request = TableRequest::Update(update);
         let checks = Checks { rights, precondition: check_nobody_is_active };
+        telemetry::describe_call(|call| call.table = Some(table.0));
+        let slot = self.state.cache.slot(table);
+        let locked = LockedTable::acquire(self, table, &slot).await?;
 
         // Each attempt sits out at most one player. The limit leaves room for a full table and the update itself.
         for _ in 0..MAX_ATTEMPTS {
-            match execute_with_checks(checks, self, table, context, &request).await {
+            match locked.execute(checks, context, &request).await {
                 // `check_nobody_is_active` uses `SeatTaken` to report a player who still has to be sat out.
                 Err(DealerError::Rejected { why: Rejection::SeatTaken { .. }, .. }) => {
-                    self.sit_out_one_player(table, &context.caller).await?;
+                    self.sit_out_one_player(&locked, table, &context.caller).await?;
                 }
                 Err(error) => return Err(error),
                 Ok(_) => {
+                    drop(locked);
                     let cached = self.state.snapshot(table).await.map_err(DealerError::after_commit)?;
                     return show::table_view(&self.state, &cached, &Viewer::Public)
                         .await
@@ -44,13 +50,18 @@ impl Dealer {
         Err(DealerError::Busy)
     }
 
-    async fn sit_out_one_player(&self, table: TableId, caller: &str) -> Result<(), DealerError> {
+    async fn sit_out_one_player(
+        &self,
+        locked: &LockedTable<'_>,
+        table: TableId,
+        caller: &str,
+    ) -> Result<(), DealerError> {
         let cached = self.state.snapshot(table).await?;
         let Some((_, occupant)) = active_players(&cached).next() else { return Ok(()) };
         let context = RequestContext::for_staff(&format!("new terms {}", cached.tip.seq.0), caller);
         let command = TableCommand::SetSittingOut { player: occupant.player.clone(), sitting_out: true };
 
-        match execute(self, table, &context, &TableRequest::Table(command)).await {
+        match locked.execute(Checks::for_rights(Rights::Full), &context, &TableRequest::Table(command)).await {
             Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. }) => Ok(()),
             Err(error) => Err(error),
         }

@@ -9,7 +9,7 @@ use super::staff::add_staff_record_once;
 use super::tournament::list_open_tournaments;
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
-use crate::engine::{ClockHold, TournamentKey};
+use crate::engine::{ClockHold, Interruptions, TournamentKey};
 use crate::store::staff::{StaffKind, StaffRecord, StaffRequest};
 
 #[doc(hidden)]
@@ -17,7 +17,7 @@ impl Dealer {
     /// Stops or resumes play. Returns the request's staff record, and whether play is now stopped.
     pub async fn stop_or_resume_play(&self, request: &StaffRequest) -> Result<(StaffRecord, bool), DealerError> {
         let state = &*self.state;
-        if request.kind == StaffKind::Reopen && self.poll_play_status().await? {
+        if request.kind == StaffKind::Reopen && self.poll_interruptions().await?.stop.is_stopped() {
             self.apply_stop_to_clocks().await?;
         }
 
@@ -25,14 +25,12 @@ impl Dealer {
         Ok((record, self.apply_play_status().await.map_err(DealerError::after_commit)?))
     }
 
-    /// Reads whether play is stopped. If it is not, sets the timers that were waiting for it to resume.
-    pub(in crate::dealer) async fn poll_play_status(&self) -> Result<bool, DealerError> {
+    /// Reads whether play is stopped or the lease has lapsed, and sets the timers that were waiting for a change.
+    pub(in crate::dealer) async fn poll_interruptions(&self) -> Result<Interruptions, DealerError> {
         let now = self.state.now();
-        let is_stopped = self.state.read_play_status(now).await?.is_stopped();
-        if !is_stopped {
-            self.state.timers.end_wait_for_play(now);
-        }
-        Ok(is_stopped)
+        let interruptions = self.state.read_interruptions(now).await?;
+        self.state.timers.end_wait_for_play(now, interruptions);
+        Ok(interruptions)
     }
 
     /// Updates the clocks of all open tournaments, but not their tables' copies.
@@ -45,7 +43,7 @@ impl Dealer {
 
     /// Applies the stored status to all tournament tables, and returns whether play is stopped.
     async fn apply_play_status(&self) -> Result<bool, DealerError> {
-        let is_stopped = self.poll_play_status().await?;
+        let is_stopped = self.poll_interruptions().await?.stop.is_stopped();
         if is_stopped {
             self.apply_stop_to_clocks().await?;
         }

@@ -218,6 +218,9 @@ fn hash_table_command(command: &TableCommand) -> RequestHash {
             request_hash("TakeSeatSittingOut", &[&seat, player.as_str().as_bytes(), &chips_bytes(chips), name])
         }
         TableCommand::LeaveAfterPlay { player } => request_hash("LeaveAfterPlay", &[player.as_str().as_bytes()]),
+        TableCommand::AskToLeaveAfterPlay { player } => {
+            request_hash("AskToLeaveAfterPlay", &[player.as_str().as_bytes()])
+        }
         TableCommand::Suspend { player } => request_hash("Suspend", &[player.as_str().as_bytes()]),
         TableCommand::NoteNoChips { seat } => request_hash("NoteNoChips", &[&[seat.number()]]),
         TableCommand::CloseAfterHand => request_hash("CloseAfterHand", &[]),

@@ -4,7 +4,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{Script, Task};
-use crate::engine::Rejection;
+use crate::engine::{PlayStatus, Rejection};
 use crate::ledger::TableId;
 
 impl Dealer {
@@ -30,7 +30,7 @@ impl Dealer {
             _ => scripts.set(&cached, hand, script)?,
         }
 
-        if cached.scheduled_hand_task().is_some_and(|scheduled| scheduled.task == Task::Deal) {
+        if cached.scheduled_hand_task(PlayStatus::NeverStopped).is_some_and(|scheduled| scheduled.task == Task::Deal) {
             // Wake the timer, because an automatic deal may be waiting for a script that matches the seats.
             state.timers.set(table, state.now(), None);
         }

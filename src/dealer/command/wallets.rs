@@ -1,5 +1,5 @@
-//! Deposits and withdrawals, and the locks that serialise the commands to a wallet. The database computes every
-//! balance, and rejects overdrafts.
+//! Deposits, withdrawals and payments from the house, and the locks that serialise the commands to a wallet. The
+//! database computes every balance, and rejects overdrafts.
 
 use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
 
@@ -16,7 +16,7 @@ use crate::dealer::view::WalletResponse;
 use crate::engine::Chips;
 use crate::ledger::{Seq, Transfer, TransferKind, WalletKey};
 use crate::record::{RequestHash, Tip, payment_hash};
-use crate::store::{Commit, Epoch, NewTransfer, StoreError, StoredWallet};
+use crate::store::{Commit, Epoch, StoreError, StoredWallet};
 use crate::telemetry;
 
 #[doc(hidden)]
@@ -47,7 +47,8 @@ impl Dealer {
         Ok(self.pay(&Transfer::for_wallet(&wallet, chips, TransferKind::Withdrawal), None, context).await?.wallet)
     }
 
-    /// Executes a deposit or a withdrawal, unless the wallet's `seq` differs from `expected_seq`.
+    /// Executes a payment, unless the wallet's `seq` differs from `expected_seq`. For a payment from the house, pass
+    /// the player's side.
     ///
     /// With `expected_seq`, every attempt of a payment is decided on the same state of the wallet. So a delayed attempt
     /// can never book a payment that another attempt rejected because of that state.
@@ -62,7 +63,9 @@ impl Dealer {
         let hash = payment_hash(transfer);
         telemetry::describe_call(|call| call.expected_seq = expected_seq.map(|seq| seq.0));
         let _permit = state.permits.try_acquire_command()?;
-        let _guard = self.wallet_locks.lock(wallet_key).await?;
+        // Payments from the house contend for its wallet. They take only that lock, because two could deadlock.
+        let house_key = transfer.other_side().map(|side| side.wallet());
+        let _guard = self.wallet_locks.lock(house_key.as_ref().unwrap_or(wallet_key)).await?;
 
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(wallet_key).await?;
@@ -74,6 +77,13 @@ impl Dealer {
                     // read of the wallet, so that it finds the payment if that is what changed the wallet.
                     if let Some(original) = find_original_payment(state, wallet_key, epoch, context, hash).await? {
                         return Ok(original);
+                    }
+                    // This fails if the house has used the ID for another request. If it finds this one, then another
+                    // dealer has booked it since the search above.
+                    if let Some(house_key) = &house_key
+                        && find_original_payment(state, house_key, epoch, context, hash).await?.is_some()
+                    {
+                        continue;
                     }
                     if expected_seq.is_some() {
                         // The rejection is final only if a failover cannot undo the state that it is based on.
@@ -88,7 +98,7 @@ impl Dealer {
     }
 }
 
-/// The outcome of a deposit or withdrawal.
+/// The outcome of a payment.
 #[derive(Debug)]
 pub struct Payment {
     /// The current state of the wallet.
@@ -124,16 +134,15 @@ async fn try_book_payment(
         ) => return Ok(refused(refusal)),
         prepared => prepared?,
     };
-    let Some(new_transfer) = prepared else {
+    let Some((tip, commit)) = prepared else {
         // The wallet is not at `expected_seq`.
         return Ok(PaymentAttempt::NotBooked { response: Ok(Payment { wallet: wallet.into(), record: None }) });
     };
 
     let balance = wallet.balance + transfer.gain();
-    let tip = new_transfer.record.tip();
     let commit = async {
         state.admit_commit(Some(epoch)).await?;
-        state.store.commit(epoch, Commit::Transfer(Box::new(new_transfer))).await
+        state.store.commit(epoch, commit).await
     };
     match commit.await {
         Ok(()) => {
@@ -166,19 +175,28 @@ pub(super) async fn find_original_payment(
     Ok(Some(Payment { wallet: current.into(), record }))
 }
 
-/// Builds the record of a payment, or returns `None` if the wallet is not at `expected_seq`.
+/// Returns the wallet's new tip and the commit of a payment, or `None` if the wallet is not at `expected_seq`.
 async fn prepare_payment(
     state: &State,
     transfer: &Transfer,
     expected_seq: Option<Seq>,
     wallet: &StoredWallet,
     context: &RequestContext,
-) -> Result<Option<NewTransfer>, DealerError> {
+) -> Result<Option<(Tip, Commit)>, DealerError> {
     if expected_seq.is_some_and(|expected| wallet.tip.seq != expected) {
         return Ok(None);
     }
     let origin = context.build_origin(payment_hash(transfer), state.now());
-    prepare_transfer(state, transfer.clone(), wallet, context, origin).await.map(Some)
+    let new_transfer = prepare_transfer(state, transfer.clone(), wallet, context, origin.clone()).await?;
+    let tip = new_transfer.record.tip();
+    let Some(house_side) = transfer.other_side() else {
+        return Ok(Some((tip, Commit::Transfer(Box::new(new_transfer)))));
+    };
+
+    // If the epoch has changed since the first read, the commit fails.
+    let (_, house) = state.store.wallet(&house_side.wallet()).await?;
+    let house_side = prepare_transfer(state, house_side, &house, context, origin).await?;
+    Ok(Some((tip, Commit::HousePayment(Box::new([house_side, new_transfer])))))
 }
 
 /// The maximum number of commands that may hold or wait for one wallet lock. Several wallets share each lock.

@@ -13,6 +13,7 @@ use super::tournaments::{run_clock_repairs, run_heartbeats};
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{Outages, TableCursor, Task, Timer};
+use crate::engine::Interruptions;
 use crate::ledger::TableId;
 use crate::record::Micros;
 use crate::store::StoreError;
@@ -58,18 +59,18 @@ impl Dealer {
         }
     }
 
-    /// Polls whether play is stopped, so that commands need not read it.
+    /// Polls whether play is stopped or the lease has lapsed, so that commands need not read it.
     async fn run_play_poll(&self) {
         loop {
-            self.poll_play_status_or_log().await;
+            self.poll_interruptions_or_log().await;
             tokio::time::sleep(PLAY_POLL_INTERVAL).await;
         }
     }
 
-    async fn poll_play_status_or_log(&self) {
-        match self.poll_play_status().await {
-            Ok(is_stopped) => Gauges::set_play_stopped(is_stopped),
-            // Deals and buy-ins then read the status themselves, and report the error.
+    async fn poll_interruptions_or_log(&self) {
+        match self.poll_interruptions().await {
+            Ok(Interruptions { stop, lapse }) => Gauges::set_interruptions(stop.is_stopped(), lapse.is_stopped()),
+            // Deals, buy-ins and time-outs then read the status themselves, and report the error.
             Err(error) => tracing::debug!(%error, "cannot read whether play is stopped"),
         }
     }
@@ -103,8 +104,8 @@ impl Dealer {
     /// Fires the timers that are currently due, and returns how many fired. Intended for callers that drive the clock
     /// manually.
     pub async fn do_due(&self) -> usize {
-        if self.is_play_stopped() {
-            Box::pin(self.poll_play_status_or_log()).await;
+        if self.state.interruptions().combined().is_stopped() {
+            Box::pin(self.poll_interruptions_or_log()).await;
         }
         Box::pin(self.poll_followed_hands()).await;
         // A failure is recorded as an outage.
@@ -144,16 +145,16 @@ impl Dealer {
         // Check the store for changes, because a player may have left or disconnected through another dealer.
         let cached = state.snapshot(table).await?;
         let cursor = TableCursor::at_end_of(&cached);
-        let play = state.play.last_read();
-        let tasks = cached.scheduled_tasks(play);
+        let interruptions = state.interruptions();
+        let tasks = cached.scheduled_tasks(interruptions);
 
         let has_tasks = !tasks.is_empty();
         if !is_timer_ours(&timer, &cursor, has_tasks) {
             return Ok(());
         }
         if !has_tasks {
-            if play.is_stopped() {
-                state.timers.wait_for_play(&cached);
+            if interruptions.combined().is_stopped() {
+                state.timers.wait_for_play(&cached, interruptions);
             } else {
                 state.timers.skip_until(table, recheck_time(state.now()));
             }

@@ -38,7 +38,7 @@ impl Dealer {
         let moved = moved.inspect_err(|error| tracing::debug!(%error, "cannot poll the followed hands"));
         for (table, seen) in moved.unwrap_or_default() {
             match catch_panic(self.state.snapshot(table)).await {
-                Ok(current) => timers.update_followed_timer(seen, &current, self.state.play.last_read()),
+                Ok(current) => timers.update_followed_timer(seen, &current, self.state.interruptions()),
                 Err(error) if error.is_transient() => tracing::debug!(%table, %error, "cannot load a followed hand"),
                 // Leave the table to the clock job, which logs the error and backs off.
                 Err(_) => {
@@ -68,7 +68,7 @@ impl Dealer {
             if let Some(scheduled) = catch_panic(state.snapshot(table))
                 .await
                 .ok()
-                .and_then(|now| now.next_task_for_follower(state.play.last_read()))
+                .and_then(|now| now.next_task_for_follower(state.interruptions()))
             {
                 state.timers.bring_forward(table, scheduled.at.max(state.now()));
             }

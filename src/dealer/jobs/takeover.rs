@@ -257,7 +257,7 @@ impl Dealer {
     /// Leaves out the tables that only wait for play to resume. A table that another dealer has changed is kept,
     /// because a player may now be waiting to leave it.
     async fn without_waiting_tables(&self, tables: Vec<TableId>) -> Result<Vec<TableId>, DealerError> {
-        if !self.is_play_stopped() {
+        if !self.state.interruptions().combined().is_stopped() {
             return Ok(tables);
         }
 
@@ -316,7 +316,14 @@ impl Dealer {
 
     /// Sets a timer for an overdue turn that no dealer has ended. Returns the time of the next check.
     fn take_over_clock(&self, cached: &CachedTable) -> Option<Micros> {
-        let due = cached.next_task(self.state.play.last_read())?.at.max(cached.latest_hand()?.moved_at);
+        let interruptions = self.state.interruptions();
+        if interruptions.lapse.is_stopped() && cached.next_task(interruptions).is_none() {
+            // The dealer that holds the timer may die before the lapse ends.
+            self.state.timers.wait_for_play(cached, interruptions);
+            return None;
+        }
+
+        let due = cached.next_task(interruptions)?.at.max(cached.latest_hand()?.moved_at);
         // Wait until `MAX_LAG` after the due time, because the dealer that holds the timer may only be slow.
         let lost = Micros(due.0.saturating_add(MAX_LAG));
         let now = self.state.now();

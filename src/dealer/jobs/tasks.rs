@@ -34,6 +34,10 @@ pub(super) async fn perform_task(
             state.wait_for_beat_since(clock.deadline).await?;
         }
 
+        if state.lapse_for_command(noticed_at).await?.is_stopped() {
+            return Ok(TaskOutcome::NotDue);
+        }
+
         restart_cause = state.restart_cause(table, noticed_at, queued);
         // Leave the turn to the dealer that began it, which knows of any outage. If that dealer has died, a later
         // attempt is too late to be fair, and restarts the clock.

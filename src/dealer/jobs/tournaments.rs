@@ -29,7 +29,7 @@ const REVIEW_ROUNDS: usize = 15;
 impl Dealer {
     /// Runs one round of the heartbeat and repair loops. Intended for simulations that schedule the jobs themselves.
     pub async fn maintain_clocks(&self) -> Result<(), DealerError> {
-        self.poll_play_status().await?;
+        self.poll_interruptions().await?;
         finish_stop(self, &mut PlayStatus::default()).await?;
 
         record_heartbeat(&self.state).await?;
@@ -43,7 +43,7 @@ impl Dealer {
     /// could omit a stop, or show a level that has not begun yet because of an outage.
     pub(crate) async fn load_clocks_and_play_status(&self) {
         let state = &self.state;
-        while let Err(error) = state.read_active_clocks().and_then(|()| state.read_play_status(state.now())).await {
+        while let Err(error) = state.read_active_clocks().and_then(|()| state.read_interruptions(state.now())).await {
             tracing::warn!(%error, "cannot read the tournament clocks, or whether play is stopped");
             sleep(INTERVAL).await;
         }
@@ -96,9 +96,10 @@ pub(super) async fn run_clock_repairs(dealer: &Dealer) {
     }
 }
 
-/// Applies a new stop of play to all clocks, in case the dealer that stored the stop has crashed since.
+/// Applies a new stop of play or a lapse to all clocks. No call applies a lapse, and the dealer that stored a stop may
+/// have crashed since.
 async fn finish_stop(dealer: &Dealer, finished: &mut PlayStatus) -> Result<(), DealerError> {
-    let play = dealer.state.play.last_read();
+    let play = dealer.state.interruptions().combined();
     if play.is_stopped() && play != *finished {
         dealer.apply_stop_to_clocks().await?;
         *finished = play;
@@ -108,7 +109,7 @@ async fn finish_stop(dealer: &Dealer, finished: &mut PlayStatus) -> Result<(), D
 
 async fn repair_clock(dealer: &Dealer, stored: &StoredClock, should_review: bool) -> Result<(), DealerError> {
     let now = dealer.state.now();
-    let follows_play = stored.clock.follow_play(dealer.state.play.last_read(), now) == stored.clock;
+    let follows_play = stored.clock.follow_play(dealer.state.interruptions().combined(), now) == stored.clock;
     if !stored.is_copied || !follows_play || is_heartbeat_overdue(stored.clock, now) {
         dealer.copy_clock_to_tables(&stored.key).await?;
     }

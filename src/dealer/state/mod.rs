@@ -6,6 +6,7 @@ mod catch_up;
 mod clocks;
 mod cursor;
 mod decks;
+mod lease;
 mod load;
 mod outages;
 mod past_table;
@@ -54,6 +55,7 @@ pub(super) struct State {
     pub timers: timers::Timers,
     pub clocks: clocks::ActiveClocks,
     pub play: play_status::CachedPlayStatus,
+    pub lease: lease::CachedLease,
     pub outages: Outages,
     pub permits: Permits,
     /// The scripted decks of a sandbox, or `None` in any other dealer.
@@ -76,6 +78,7 @@ impl State {
             timers: timers::Timers::default(),
             clocks: clocks::ActiveClocks::default(),
             play: play_status::CachedPlayStatus::default(),
+            lease: lease::CachedLease::default(),
             outages: Outages::default(),
             permits: Permits::new(limits),
             scripts: None,

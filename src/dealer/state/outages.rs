@@ -184,6 +184,7 @@ impl State {
             deadline: clock.deadline,
             was_restarted: hand.log.acted < hand.log.tip.seq,
             last_outage: Micros(self.outages.latest.load(Ordering::Relaxed)),
+            unbroken_since: self.interruptions().lapse.running_since(),
             last_delay: self.outages.last_delay(table.id, &hand).unwrap_or(Micros(i64::MIN)),
             database_started: Micros(table.epoch.0),
             queued,

@@ -5,7 +5,7 @@ use super::cursor::TableCursor;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL};
 use crate::dealer::turn::TurnClock;
-use crate::engine::{AutoCommand, Event, PlayStatus, TurnTime};
+use crate::engine::{AutoCommand, Event, Interruptions, PlayStatus, TurnTime};
 use crate::record::Micros;
 
 /// A task that the dealer must perform at a given time.
@@ -37,13 +37,13 @@ const IMMEDIATELY: Micros = Micros(0);
 
 impl CachedTable {
     /// Returns the table's earliest scheduled task.
-    pub fn next_task(&self, play: PlayStatus) -> Option<ScheduledTask> {
-        self.unsorted_tasks(play).min_by_key(|scheduled| scheduled.at)
+    pub fn next_task(&self, interruptions: Interruptions) -> Option<ScheduledTask> {
+        self.unsorted_tasks(interruptions).min_by_key(|scheduled| scheduled.at)
     }
 
     /// Returns all of the table's scheduled tasks, earliest first, so that one failing task need not block the others.
-    pub fn scheduled_tasks(&self, play: PlayStatus) -> Vec<ScheduledTask> {
-        let mut tasks: Vec<ScheduledTask> = self.unsorted_tasks(play).collect();
+    pub fn scheduled_tasks(&self, interruptions: Interruptions) -> Vec<ScheduledTask> {
+        let mut tasks: Vec<ScheduledTask> = self.unsorted_tasks(interruptions).collect();
         tasks.sort_by_key(|scheduled| scheduled.at);
         tasks
     }
@@ -51,27 +51,29 @@ impl CachedTable {
     /// Returns the earliest task of a followed table that another dealer might run too late, because its copy of the
     /// table is stale. Ordinary time-outs are left to that dealer, which announced the deadline and knows best whether
     /// the player could act (R40).
-    pub fn next_task_for_follower(&self, play: PlayStatus) -> Option<ScheduledTask> {
-        self.unsorted_tasks(play)
+    pub fn next_task_for_follower(&self, interruptions: Interruptions) -> Option<ScheduledTask> {
+        self.unsorted_tasks(interruptions)
             .filter(|scheduled| scheduled.task != Task::TimeOut)
             .min_by_key(|scheduled| scheduled.at)
     }
 
     /// Returns the scheduled tasks, not sorted by time. Automatic commands come first, so that they run before a hand's
     /// task that is due at the same time. This matters because they determine who plays the next hand.
-    /// While play is stopped, no deal is scheduled and no idle seat is freed.
-    fn unsorted_tasks(&self, play: PlayStatus) -> impl Iterator<Item = ScheduledTask> + '_ {
+    /// During a stop or a lapse, no deal is scheduled and no idle seat is freed.
+    fn unsorted_tasks(&self, interruptions: Interruptions) -> impl Iterator<Item = ScheduledTask> + '_ {
+        let play = interruptions.combined();
         let idle_limit_ms = self.table.state().settings.sit_out_limit_ms;
         let auto_commands = self.table.auto_commands().filter_map(move |(idle_deadline, command)| {
             let at = match idle_deadline {
-                Some(deadline) => deadline.max(play.earliest_idle_deadline(idle_limit_ms)?),
+                Some(deadline) => deadline.max(play.earliest_deadline(idle_limit_ms)?),
                 None => IMMEDIATELY,
             };
             Some(ScheduledTask { at, task: Task::AutoCommand(command) })
         });
 
-        let hand_task =
-            self.scheduled_hand_task().filter(|scheduled| scheduled.task != Task::Deal || !play.is_stopped());
+        let hand_task = self
+            .scheduled_hand_task(interruptions.lapse)
+            .filter(|scheduled| scheduled.task != Task::Deal || !play.is_stopped());
         auto_commands.chain(hand_task)
     }
 
@@ -87,15 +89,18 @@ impl CachedTable {
         }
     }
 
-    /// Returns the scheduled task for the open hand or, if there is none, for the next deal.
-    pub fn scheduled_hand_task(&self) -> Option<ScheduledTask> {
+    /// Returns the scheduled task for the open hand or, if there is none, for the next deal. During a lapse, nothing
+    /// that waits for a player is scheduled. Afterwards, the players get the full time for their cuts again (R40).
+    pub fn scheduled_hand_task(&self, lapse: PlayStatus) -> Option<ScheduledTask> {
         let table = &self.table;
         let Some(latest) = self.latest_hand().filter(|latest| latest.is_open()) else { return self.next_deal_task() };
         if let Some(at) = latest.cut_deadline() {
+            let at = at.max(lapse.earliest_deadline(latest.opening().cut_time_ms)?);
             return Some(ScheduledTask { at, task: Task::EndCut });
         }
         match latest.waits_for() {
             None => Some(ScheduledTask { at: latest.settles_at()?, task: Task::Settle(latest.number()) }),
+            Some(_) if lapse.is_stopped() => None,
             Some(seat) if table.is_absent(seat) => Some(ScheduledTask { at: IMMEDIATELY, task: Task::ActForAbsent }),
             Some(_) => {
                 let (began, time) = self.turn_start_and_allowance()?;
@@ -172,7 +177,11 @@ impl State {
 
     /// Sets a timer for a turn that may have none. The timer does nothing if the hand advances first.
     pub fn take_over_turn(&self, table: &CachedTable) {
-        if let Some(at) = self.takeover_time(table) {
+        let Some(at) = self.takeover_time(table) else { return };
+        let interruptions = self.interruptions();
+        if interruptions.lapse.is_stopped() {
+            self.timers.wait_for_play(table, interruptions);
+        } else {
             self.timers.set_if_none(table.id, at, Some(TableCursor::at_end_of(table)));
         }
     }

@@ -9,7 +9,7 @@ use tokio::sync::Notify;
 use super::cursor::TableCursor;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL, QueueWait};
-use crate::engine::PlayStatus;
+use crate::engine::Interruptions;
 use crate::ledger::TableId;
 use crate::record::Micros;
 
@@ -48,8 +48,8 @@ struct Queue {
     firing: BTreeSet<TableId>,
     /// The tables that this dealer changed during an open hand, each with its last known position.
     followed: BTreeMap<TableId, TableCursor>,
-    /// The tables that have no task while play is stopped, each with its last known position.
-    waiting_for_play: BTreeMap<TableId, TableCursor>,
+    /// The tables that have no task during a stop or a lapse, each with its last known position and what it waits for.
+    waiting_for_play: BTreeMap<TableId, (TableCursor, Interruptions)>,
     /// The tables that had no task when they were last checked, each with the time until which searches skip it.
     skipped: BTreeMap<TableId, Micros>,
     polled_at: Micros,
@@ -95,15 +95,15 @@ impl Queue {
 
 impl Timers {
     /// Sets or removes the timer of a table after a commit.
-    pub fn update_after_commit(&self, before: &CachedTable, after: &CachedTable, play: PlayStatus) {
-        match after.next_task(play) {
+    pub fn update_after_commit(&self, before: &CachedTable, after: &CachedTable, interruptions: Interruptions) {
+        match after.next_task(interruptions) {
             Some(scheduled) => self.set(after.id, scheduled.at, Some(TableCursor::at_end_of(after))),
-            None if play.is_stopped() => {
+            None if interruptions.combined().is_stopped() => {
                 self.queue.lock().remove(after.id);
-                self.wait_for_play(after);
+                self.wait_for_play(after, interruptions);
             }
             // Most tables have no timer, and need no lock here.
-            None if before.next_task(play).is_none() => {}
+            None if before.next_task(interruptions).is_none() => {}
             None => drop(self.queue.lock().remove(after.id)),
         }
     }
@@ -235,7 +235,7 @@ impl Timers {
     }
 
     /// Sets the timer of a followed table whose position has advanced from `seen`.
-    pub fn update_followed_timer(&self, seen: TableCursor, current: &CachedTable, play: PlayStatus) {
+    pub fn update_followed_timer(&self, seen: TableCursor, current: &CachedTable, interruptions: Interruptions) {
         let table = current.id;
         let cursor = TableCursor::at_end_of(current);
         let mut queue = self.queue.lock();
@@ -250,7 +250,7 @@ impl Timers {
             queue.followed.remove(&table);
         }
 
-        let Some(scheduled) = current.next_task_for_follower(play) else { return };
+        let Some(scheduled) = current.next_task_for_follower(interruptions) else { return };
         match queue.by_table.get(&table).copied().filter(|timer| timer.cursor.is_none()) {
             Some(check) => queue.set(table, scheduled.at.min(check.at), None, check.failures),
             None => queue.set(table, scheduled.at, Some(cursor), 0),
@@ -261,19 +261,19 @@ impl Timers {
 
 /// Tracks the tables that need no timer until play resumes, so that they are not loaded again and again.
 impl Timers {
-    pub fn wait_for_play(&self, table: &CachedTable) {
-        self.queue.lock().waiting_for_play.insert(table.id, TableCursor::at_end_of(table));
+    pub fn wait_for_play(&self, table: &CachedTable, interruptions: Interruptions) {
+        self.queue.lock().waiting_for_play.insert(table.id, (TableCursor::at_end_of(table), interruptions));
     }
 
     /// Returns the position at which the table began to wait, if it is waiting.
     pub fn waiting_position(&self, table: TableId) -> Option<TableCursor> {
-        self.queue.lock().waiting_for_play.get(&table).copied()
+        self.queue.lock().waiting_for_play.get(&table).map(|(cursor, _)| *cursor)
     }
 
-    /// Schedules a check of each waiting table.
-    pub fn end_wait_for_play(&self, now: Micros) {
-        let waiting = mem::take(&mut self.queue.lock().waiting_for_play);
-        for (table, cursor) in waiting {
+    /// Schedules a check of each table that began to wait under other interruptions than the `current` ones.
+    pub fn end_wait_for_play(&self, now: Micros, current: Interruptions) {
+        let ended: Vec<_> = self.queue.lock().waiting_for_play.extract_if(.., |_, (_, at)| *at != current).collect();
+        for (table, (cursor, _)) in ended {
             self.set_if_none(table, now, Some(cursor));
         }
     }

@@ -18,7 +18,7 @@ pub(crate) enum TurnFairness {
     Fair,
     /// The dealer noticed the deadline too late, so it may have been stalled and missed an action.
     Stalled,
-    /// The dealer or its database was unreachable during the turn, or the dealer delayed the player.
+    /// The dealer, its database or the platform was unreachable during the turn, or the dealer delayed the player.
     Interrupted,
 }
 
@@ -39,6 +39,8 @@ pub(super) struct FairnessInputs {
     pub was_restarted: bool,
     /// When this dealer or its database was last unreachable.
     pub last_outage: Micros,
+    /// The time since which the platform's lease has not lapsed.
+    pub unbroken_since: Micros,
     /// The last time that this dealer was too busy to accept this player's action, or was slow to start their turn.
     pub last_delay: Micros,
     pub database_started: Micros,
@@ -54,7 +56,7 @@ pub(super) fn assess_fairness(inputs: &FairnessInputs) -> TurnFairness {
 
     // If the database server's clock was set back, its start time can be in the future. Ignore it in that case.
     let reachable_since = if database_started <= now { last_outage.max(database_started) } else { last_outage };
-    if !(reachable_since..=now).contains(&turn_began) {
+    if !(reachable_since.max(inputs.unbroken_since)..=now).contains(&turn_began) {
         return TurnFairness::Interrupted;
     }
 
@@ -90,6 +92,8 @@ pub(super) fn name_unfairness(inputs: &FairnessInputs, started: Micros, last_jum
         "DATABASE_RESTARTED"
     } else if inputs.last_outage > turn_began {
         "DATABASE_UNAVAILABLE"
+    } else if inputs.unbroken_since > turn_began {
+        "LEASE_LAPSED"
     } else {
         "PLAYER_DELAYED"
     }
@@ -115,6 +119,7 @@ mod tests {
                 deadline: from_millis(20_000),
                 was_restarted,
                 last_outage: from_millis(0),
+                unbroken_since: from_millis(0),
                 last_delay: from_millis(refused),
                 database_started: from_millis(0),
                 queued: QueueWait::default(),
@@ -148,6 +153,7 @@ mod tests {
                 deadline: at(20),
                 was_restarted: false,
                 last_outage: at(outage),
+                unbroken_since: from_millis(0),
                 last_delay: at(delay),
                 database_started: at(database),
                 queued: QueueWait::default(),
@@ -191,6 +197,7 @@ mod tests {
                 deadline: from_millis(20_000),
                 was_restarted,
                 last_outage: from_millis(outage),
+                unbroken_since: from_millis(0),
                 last_delay: from_millis(0),
                 database_started: from_millis(database),
                 queued: QueueWait { from: from_millis(from), until: from_millis(until) },

@@ -1,4 +1,4 @@
-//! Holds back a new record format during an upgrade, while old and new dealers share a database, until
+//! Holds back new features during an upgrade, while old and new dealers share a database, until
 //! `migrate --finish`.
 
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -9,7 +9,7 @@ use crate::record::{ChainedRecord, FORMAT, Record, Stream, Tip};
 
 /// For each record format, starting with format 1, the first schema whose dealers can read it. The entry for format 1
 /// is 0, so that an action never has to query the store.
-const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] = [0, 2, 6, 7, 19];
+const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] = [0, 2, 6, 7, 19, 26];
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {
@@ -22,19 +22,17 @@ impl State {
     /// record must pass through here before its commit, and `tests/tidy` enforces that.
     pub async fn chain(&self, stream: &Stream, tip: Tip, record: &impl Record) -> Result<ChainedRecord, DealerError> {
         let format = record.format();
-        if !self.all_dealers_support(SCHEMA_OF_FORMAT[format.number as usize - 1]).await? {
-            return Err(DealerError::UpgradeNotFinished(format.feature));
-        }
+        self.require_schema(SCHEMA_OF_FORMAT[format.number as usize - 1], format.feature).await?;
         Ok(ChainedRecord::next(stream, tip, record.to_bytes()))
     }
 
-    /// Whether all dealers support `schema`. Until they do, each call queries the store, so that `migrate --finish`
-    /// takes effect on every dealer immediately.
-    async fn all_dealers_support(&self, schema: i64) -> Result<bool, DealerError> {
+    /// Rejects `feature` unless all dealers support `schema`. Until they do, each call queries the store, so that
+    /// `migrate --finish` takes effect on every dealer immediately.
+    pub async fn require_schema(&self, schema: i64, feature: &'static str) -> Result<(), DealerError> {
         let oldest = &self.upgrade.oldest_dealer;
         if oldest.load(Ordering::Relaxed) < schema {
             oldest.fetch_max(self.store.oldest_dealer_schema().await?, Ordering::Relaxed);
         }
-        Ok(oldest.load(Ordering::Relaxed) >= schema)
+        if oldest.load(Ordering::Relaxed) < schema { Err(DealerError::UpgradeNotFinished(feature)) } else { Ok(()) }
     }
 }

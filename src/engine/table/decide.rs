@@ -47,6 +47,11 @@ impl Table {
         self.decide_for_caller(CallerKind::Unspecified, command, Now { at: now, set_at: now })
     }
 
+    fn check_hand_has_ended(&self, hand: u64) -> Result<(), Rejection> {
+        self.check_hand_exists(hand)?;
+        if hand == self.hands && self.hand.is_open() { Err(Rejection::HandOpen { hand }) } else { Ok(()) }
+    }
+
     /// Like [`Table::decide`], but applies the restrictions for the given kind of caller.
     pub(crate) fn decide_for_caller(
         &self,
@@ -81,6 +86,7 @@ impl Table {
                 self.decide_leave(caller, player, if *after_hand { IfDealtIn::Fold } else { IfDealtIn::Refuse })?
             }
             TableCommand::LeaveAfterPlay { player } => self.decide_leave(caller, player, IfDealtIn::PlayOn)?,
+            TableCommand::AskToLeaveAfterPlay { player } => self.decide_cancellable_leave(caller, player)?,
             TableCommand::Suspend { player } => return self.decide_suspension(player),
             TableCommand::FreeSeat { seat } => {
                 let departure = self.state.seats[*seat].as_ref().zip(self.reason_to_free_seat(*seat, now.at));
@@ -107,16 +113,9 @@ impl Table {
             // Produce an event even if there is no rake, so that a late retry cannot collect rake from later hands.
             TableCommand::CollectRake => TableEvent::RakeCollected { chips: self.chips.rake },
             TableCommand::OpenDeck { hand, auditor, reason, quiet } => {
-                self.check_hand_exists(*hand)?;
-                if *hand == self.hands && self.hand.is_open() {
-                    return Err(Rejection::HandOpen { hand: *hand });
-                }
-                TableEvent::DeckOpened {
-                    hand: *hand,
-                    auditor: Arc::clone(auditor),
-                    reason: Arc::clone(reason),
-                    quiet: *quiet,
-                }
+                self.check_hand_has_ended(*hand)?;
+                let (auditor, reason) = (Arc::clone(auditor), Arc::clone(reason));
+                TableEvent::DeckOpened { hand: *hand, auditor, reason, quiet: *quiet }
             }
             TableCommand::Close => return self.decide_close(),
             TableCommand::CloseAfterHand => {
@@ -227,6 +226,12 @@ impl Table {
             (IfDealtIn::PlayOn, _) if is_removed => Err(Rejection::Removed),
             (IfDealtIn::PlayOn, _) => Ok(TableEvent::LeavesAfterPlay { seat, removed: caller == CallerKind::Platform }),
         }
+    }
+
+    /// Treats the platform's request as the player's own, except in a tournament, whose director relies on each move.
+    fn decide_cancellable_leave(&self, caller: CallerKind, player: &PlayerId) -> Result<TableEvent, Rejection> {
+        let is_relayed = caller == CallerKind::Platform && !self.is_tournament();
+        self.decide_leave(if is_relayed { CallerKind::Unspecified } else { caller }, player, IfDealtIn::PlayOn)
     }
 
     fn decide_suspension(&self, player: &PlayerId) -> Result<Option<TableEvent>, Rejection> {

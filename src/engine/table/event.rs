@@ -104,6 +104,12 @@ pub enum TableCommand {
         /// The ID of the player.
         player: PlayerId,
     },
+    /// Like [`TableCommand::LeaveAfterPlay`], but the platform relays the player's wish, so sitting in cancels it.
+    #[doc(hidden)]
+    AskToLeaveAfterPlay {
+        /// The ID of the player.
+        player: PlayerId,
+    },
     /// Start the `sit_out_limit` timer for a player who has no chips. The dealer issues this command automatically.
     NoteNoChips {
         /// The player's seat.

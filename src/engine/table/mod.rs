@@ -5,10 +5,15 @@ pub(super) mod clock;
 mod deal;
 pub(super) mod decide;
 pub(super) mod event;
+pub(super) mod lease;
 pub(super) mod occupant;
 pub(super) mod settings;
 pub(super) mod stops;
 pub(super) mod tournament;
+
+use event::TableEvent;
+use occupant::Occupant;
+use settings::{TableSettings, TableState};
 
 use super::hand::apply::InvalidEvent;
 use super::hand::decide::{DecideError, decide, decide_without_deck};
@@ -21,9 +26,6 @@ use super::values::chips::Chips;
 use super::values::player_id::PlayerId;
 use super::values::seat::{PerSeat, Seat};
 use super::values::time::Micros;
-use event::TableEvent;
-use occupant::Occupant;
-use settings::{TableSettings, TableState};
 
 /// The chips at a table. A hand changes these amounts only when it is settled.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -38,7 +38,7 @@ pub struct TournamentKey {
     pub start: Micros,
 }
 
-/// Whether staff have stopped play at all tables.
+/// Whether play is stopped at all tables, by staff or by a lapse of the platform's lease.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum PlayStatus {
     /// Play has never been stopped.
@@ -55,9 +55,18 @@ impl PlayStatus {
         matches!(self, PlayStatus::Stopped(_))
     }
 
-    /// Returns the earliest time at which a `sit_out_limit` can expire, or `None` while play is stopped. Nobody can
-    /// buy chips during a stop, so the limit starts again from zero afterwards.
-    pub(crate) fn earliest_idle_deadline(self, limit_ms: u32) -> Option<Micros> {
+    /// Returns the time since which play has gone on without a stop. During a stop, that is the end of time.
+    pub(crate) const fn running_since(self) -> Micros {
+        match self {
+            PlayStatus::NeverStopped => Micros(i64::MIN),
+            PlayStatus::Stopped(_) => Micros(i64::MAX),
+            PlayStatus::Resumed(at) => at,
+        }
+    }
+
+    /// Returns the earliest time at which a limit such as `sit_out_limit` can expire, or `None` while play is stopped.
+    /// Players may be unable to respond during a stop, so the limit starts again from zero afterwards.
+    pub(crate) fn earliest_deadline(self, limit_ms: u32) -> Option<Micros> {
         match self {
             PlayStatus::NeverStopped => Some(Micros(i64::MIN)),
             PlayStatus::Stopped(_) => None,
@@ -98,6 +107,11 @@ impl TournamentClock {
     /// Creates a clock that has never stopped.
     pub fn new(start: Micros) -> TournamentClock {
         TournamentClock { start, stops: Stops::default(), alive_at: None, hold: ClockHold::NoStop }
+    }
+
+    /// Whether staff have paused the tournament itself.
+    pub(crate) fn is_paused(self) -> bool {
+        self.hold == ClockHold::StopAndPause || self.hold == ClockHold::NoStop && self.stops.pause_time.is_some()
     }
 
     /// Returns the time since the last heartbeat, in microseconds. The result is 0 if no heartbeat is expected, and
@@ -151,7 +165,9 @@ impl TournamentClock {
                 };
                 return TournamentClock { hold, ..self.halt_if_started(since, now) };
             }
-            PlayStatus::Resumed(at) => at.min(now),
+            // A renewal that committed late can undo a lapse that has halted this clock. `at` is then the end of an
+            // earlier stop, and the time since then would count as an outage.
+            PlayStatus::Resumed(at) => at.max(self.stops.pause_time.unwrap_or(at)).min(now),
             PlayStatus::NeverStopped => now,
         };
 

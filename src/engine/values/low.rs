@@ -4,6 +4,8 @@
 //! Most seven-card hands contain five distinct ranks, and are evaluated with a lookup table. Only the others are
 //! computed at run time.
 
+use std::sync::LazyLock;
+
 use super::card::{Card, CardSet, Rank, Suit};
 
 /// The value of a low hand of one to seven cards. If there are more than five cards, the best five count. The better
@@ -57,6 +59,30 @@ const fn unpaired_lookup_table() -> [u32; 1 << 13] {
         ranks += 1;
     }
     table
+}
+
+/// Every low of five cards, from best to worst.
+static IN_ORDER: LazyLock<Vec<Low>> = LazyLock::new(|| {
+    let mut lows = Vec::new();
+    add_lows(&mut lows, &mut Vec::new(), 0);
+    lows.sort_unstable();
+    lows
+});
+
+/// Adds the low of each way to fill up `cards` to five with ranks from the index `lowest` on. Suits do not matter.
+fn add_lows(lows: &mut Vec<Low>, cards: &mut Vec<Card>, lowest: u8) {
+    if cards.len() == 5 {
+        return lows.push(Low::of(cards.iter().copied().collect()));
+    }
+    let Some(rank) = Rank::new(lowest) else { return };
+
+    let before = cards.len();
+    for suit in Suit::ALL.into_iter().take(5 - before) {
+        cards.push(Card::new(rank, suit));
+        add_lows(lows, cards, lowest + 1);
+    }
+    cards.truncate(before);
+    add_lows(lows, cards, lowest + 1);
 }
 
 impl Low {
@@ -115,6 +141,14 @@ impl Low {
             }
         }
         used_by_rank
+    }
+
+    /// Returns the place of the best low in `cards` among all lows, from 1 for the best to 6,175. Returns `None` if
+    /// there are fewer than five cards.
+    #[doc(hidden)]
+    pub fn rank_of(cards: CardSet) -> Option<u16> {
+        let index = (cards.len() >= 5).then(|| IN_ORDER.binary_search(&Low::of(cards)))?.ok()?;
+        u16::try_from(index + 1).ok()
     }
 
     /// Returns the category of the hand.

@@ -156,6 +156,7 @@ fields! {
     CutRequest { player: [player_id] }
     DealRequest {}
     DepositRequest { player: [player_id] }
+    EndLeaseRequest {}
     ExportHandsRequest { only_player: [filter.get_or_insert_default().player_id] as_player: [as_player] }
     GetBooksRequest {}
     GetCardProofsRequest { as_player: [as_player] }
@@ -186,10 +187,12 @@ fields! {
     ListWalletsRequest { only_player: [player_id] }
     OpenDeckRequest {}
     PauseTournamentRequest {}
+    PayFromHouseRequest { player: [player_id] }
     PledgeCutRequest { player: [player_id] }
     RebuildReportsRequest {}
     ReconcileRequest {}
     ReinstatePlayerRequest { player: [player_id] }
+    RenewLeaseRequest {}
     RestoreTokensRequest {}
     ResumePlayRequest {}
     ResumeTournamentRequest {}

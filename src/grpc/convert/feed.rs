@@ -14,7 +14,6 @@ use crate::ledger::{Seq, TableId};
 use crate::pb::log_entry::Kind;
 use crate::pb::{self, TableChangeType as Type};
 use crate::record::TableRecord;
-use crate::replay::PlayedHand;
 use crate::tlog::LatestCheckpoint;
 use crate::tlog::feed::{Content, Entry, Fault, Start};
 
@@ -53,7 +52,7 @@ pub fn build_feed_response(
 fn entry_content_to_proto(content: Content, actor: Option<pb::Actor>, is_auditor: bool) -> Option<Kind> {
     match content {
         Content::Hand(played, ..) => {
-            Some(Kind::Hand(pb::HandSummary { voided_by: actor, ..public_hand_summary(&played) }))
+            Some(Kind::Hand(pb::HandSummary { voided_by: actor, ..hand_summary(&ListedHand::from_finished(&played)) }))
         }
         Content::Table { table, seq, record } => {
             table_change_to_proto(table, seq, &record, actor, is_auditor).map(Kind::TableChange)
@@ -64,15 +63,6 @@ fn entry_content_to_proto(content: Content, actor: Option<pb::Actor>, is_auditor
         Content::Unreadable { subject, fault } => Some(Kind::Unreadable(unreadable_entry(subject, fault))),
         Content::Unknown => None,
     }
-}
-
-fn public_hand_summary(played: &PlayedHand) -> pb::HandSummary {
-    let mut listed = ListedHand::from_finished(played);
-    // Clear each seat's `best_hand`, because the result text would otherwise reveal the ranks of the winning cards.
-    for seat in &mut listed.hand.view.seats {
-        seat.best_hand = None;
-    }
-    hand_summary(&listed)
 }
 
 /// Converts a table record into a `TableChange`. Returns `None` if the change is hidden from the caller.

@@ -114,6 +114,7 @@ fn hand_player(answer: &HandResponse, seat: &SeatView) -> pb::HandPlayer {
         last_action: seat.last_action.map(Coded::code),
         cards: cards_in_deal_order(seat),
         best_hand: seat.best_hand.clone().unwrap_or_default(),
+        low_rank: low_rank(seat, answer.view.common),
         low_cards: low_cards(seat, answer.view.common),
         starting_stack: chips_to_i64(seat.brought),
         paid_in: chips_to_i64(seat.put_in),
@@ -146,6 +147,10 @@ fn low_cards(seat: &SeatView, common: Option<Card>) -> Vec<String> {
     let mut cards = Vec::with_capacity(LOW_CARDS);
     cards.extend(Low::best_cards(visible).map(Card::to_text));
     cards
+}
+
+fn low_rank(seat: &SeatView, common: Option<Card>) -> i32 {
+    Low::rank_of(seat.down.iter().chain(&seat.board).copied().chain(common).collect()).map_or(0, i32::from)
 }
 
 fn pots_to_proto(view: &View) -> Vec<pb::Pot> {

@@ -37,6 +37,7 @@ pub fn encode_hand_token(hand: HandId) -> String {
 
 pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
     let hand = hand_to_proto(&listed.hand);
+    let is_settled = hand.status() == pb::HandStatus::Settled;
     // A voided hand has no pot, because all chips were returned.
     let (total_pot, result) = match hand.status() {
         pb::HandStatus::Voided => (0, format!("The hand was voided: {}", hand.void_reason)),
@@ -46,6 +47,8 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
     let players = listed.results.iter().map(|result| {
         let seat = seat_number(result.seat);
         let player = hand.players.iter().find(|player| player.seat == seat);
+        // The up cards of a player who has mucked can make a low too, but it is not their hand.
+        let shown = player.filter(|player| is_settled && player.status() == pb::HandPlayerStatus::Shown);
         pb::HandSummaryPlayer {
             seat,
             player_id: result.player.to_string(),
@@ -53,6 +56,8 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
             paid_in: chips_to_i64(result.put_in),
             won: chips_to_i64(result.won),
             rake: chips_to_i64(result.rake),
+            best_hand: shown.map(|player| player.best_hand.clone()).unwrap_or_default(),
+            low_rank: shown.map_or(0, |player| player.low_rank),
         }
     });
 

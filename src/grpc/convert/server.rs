@@ -3,19 +3,28 @@
 use super::fields::BadRequest;
 use super::pages::{decode_token, encode_token, parse_optional};
 use super::tables::timestamp;
-use crate::dealer::DeckKey;
+use crate::dealer::{Dealer, DeckKey};
 use crate::identity::{Caller, Role};
 use crate::pb;
 
-pub fn server_info(caller: &Caller, play_stopped: bool, sandbox: bool) -> pb::GetServerInfoResponse {
+pub fn server_info(caller: &Caller, dealer: &Dealer) -> pb::GetServerInfoResponse {
+    let (lease, lapse) = dealer.lease();
+    let lease_status = match lease.renewed_at {
+        None => pb::LeaseStatus::None,
+        Some(_) if lapse.is_stopped() => pb::LeaseStatus::Lapsed,
+        Some(_) => pb::LeaseStatus::Held,
+    };
+
     pb::GetServerInfoResponse {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         caller_name: caller.name.clone(),
         caller_roles: caller.roles.iter().map(|role| caller_role(*role).into()).collect(),
         player_id: caller.player.as_ref().map(ToString::to_string).unwrap_or_default(),
         expire_time: caller.expires.map(timestamp),
-        play_stopped,
-        sandbox,
+        play_stopped: dealer.is_play_stopped(),
+        sandbox: dealer.is_sandbox(),
+        lease_status: lease_status.into(),
+        lease_renew_time: lease.renewed_at.filter(|at| at.is_in_range()).map(timestamp),
     }
 }
 

@@ -1,9 +1,12 @@
 //! Converts tables, wallets and transfers into API messages.
 
+use super::fields::{BadRequest, invalid_field};
 use super::hand::hand_to_proto;
 use crate::dealer::{DealerError, TableResponse, WalletResponse};
-use crate::engine::{Chips, CurrentLevel, LeaveCause, Micros, PlayerName, Seat, TableState, Tournament};
-use crate::ledger::{Seq, TableId, TransferKind};
+use crate::engine::{
+    Chips, CurrentLevel, LeaveCause, Micros, PlayerId, PlayerName, Seat, TableCommand, TableState, Tournament,
+};
+use crate::ledger::{Purpose, Seq, TableId, TransferKind};
 use crate::pb;
 pub(super) use crate::pb::timestamp;
 use crate::record::WalletRecord;
@@ -114,6 +117,15 @@ pub fn wallet_to_proto(wallet: &WalletResponse) -> pb::Wallet {
     }
 }
 
+pub fn parse_departure(request: &pb::LeaveSeatRequest, player: PlayerId) -> Result<TableCommand, BadRequest> {
+    match (request.play_on, request.cancellable) {
+        (true, true) => Ok(TableCommand::AskToLeaveAfterPlay { player }),
+        (true, false) => Ok(TableCommand::LeaveAfterPlay { player }),
+        (false, true) => Err(invalid_field("cancellable", "no value unless play_on is set")),
+        (false, false) => Ok(TableCommand::LeaveSeat { player, after_hand: request.after_hand }),
+    }
+}
+
 pub fn transfer_to_proto(stored: &StoredTransfer) -> Result<pb::Transfer, DealerError> {
     let record = WalletRecord::decode(&stored.stored.record.bytes)?;
     Ok(transfer_from_record(record, stored.stored.record.seq, stored.stored.stored_at))
@@ -134,6 +146,7 @@ pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Mi
         request_id: record.origin.request_id,
         currency: record.transfer.currency.to_string(),
         reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),
+        paid_player_id: record.transfer.payee.map(|player| player.to_string()).unwrap_or_default(),
         actor: None,
     }
 }
@@ -145,5 +158,9 @@ const fn transfer_type(kind: &TransferKind) -> pb::TransferType {
         TransferKind::BuyIn { .. } => pb::TransferType::BuyIn,
         TransferKind::CashOut { .. } => pb::TransferType::CashOut,
         TransferKind::Rake { .. } => pb::TransferType::Rake,
+        TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => match purpose {
+            Purpose::Bonus => pb::TransferType::Bonus,
+            Purpose::Refund => pb::TransferType::Refund,
+        },
     }
 }

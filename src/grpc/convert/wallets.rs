@@ -1,4 +1,4 @@
-//! Parses the requests of `WalletService`: deposits, withdrawals, and the filters and page tokens of lists.
+//! Parses the requests of `WalletService`: payments, and the filters and page tokens of lists.
 
 use std::ops::Bound;
 
@@ -10,7 +10,7 @@ use super::pages::{
 use super::reports::parse_period;
 use crate::dealer::RequestId;
 use crate::engine::{Currencies, Currency, Micros};
-use crate::ledger::{Seq, Transfer, TransferKind, WalletKey};
+use crate::ledger::{HOUSE, Purpose, Seq, Transfer, TransferKind, WalletKey};
 use crate::pb;
 use crate::store::{PaymentQuery, PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope, WalletFilter};
 
@@ -23,6 +23,23 @@ pub fn parse_deposit(request: &pb::DepositRequest) -> Result<Transfer, BadReques
 
 pub fn parse_withdrawal(request: &pb::WithdrawRequest) -> Result<Transfer, BadRequest> {
     parse_payment(TransferKind::Withdrawal, &request.player_id, request.amount, &request.currency, &request.reference)
+}
+
+/// Returns the player's side of the payment.
+pub fn parse_house_payment(request: &pb::PayFromHouseRequest) -> Result<Transfer, BadRequest> {
+    let purpose = match request.r#type() {
+        pb::TransferType::Bonus => Ok(Purpose::Bonus),
+        pb::TransferType::Refund => Ok(Purpose::Refund),
+        _ => Err(invalid_field("type", "TRANSFER_TYPE_BONUS or TRANSFER_TYPE_REFUND")),
+    };
+    let pb::PayFromHouseRequest { player_id, amount, currency, reference, .. } = request;
+    let transfer = match player_id.as_str() {
+        HOUSE => Err(invalid_field("player_id", "the ID of a player. To add chips to the house's wallet, use Deposit")),
+        _ => parse_payment(TransferKind::Deposit, player_id, *amount, currency, reference),
+    };
+
+    let (transfer, purpose) = (transfer, purpose).all()?;
+    Ok(Transfer { kind: TransferKind::FromHouse(purpose), ..transfer })
 }
 
 fn parse_payment(
@@ -39,7 +56,7 @@ fn parse_payment(
         parse_optional(reference, |reference| parse_text("reference", reference, REFERENCE_MAX)),
     )
         .all()?;
-    Ok(Transfer { player, chips, kind, currency, reference })
+    Ok(Transfer { player, chips, kind, currency, reference, payee: None })
 }
 
 /// Parses the optional `expected_seq` of a deposit or withdrawal.

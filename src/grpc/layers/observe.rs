@@ -62,7 +62,10 @@ fn run_in_call<T>(call: Option<&Call>, work: impl FnOnce() -> T) -> T {
 const fn to_call_kind(kind: Kind) -> CallKind {
     match kind {
         Kind::Unary => CallKind::Command,
-        Kind::Read | Kind::History | Kind::Lobby | Kind::List | Kind::SlowReport | Kind::Books => CallKind::Read,
+        // A renewal counts as a read, because it writes no record and comes every second.
+        Kind::Read | Kind::History | Kind::Lobby | Kind::List | Kind::SlowReport | Kind::Books | Kind::Renewal => {
+            CallKind::Read
+        }
         Kind::Export | Kind::ReportStream => CallKind::FiniteStream,
         Kind::Watch | Kind::Reflection => CallKind::EndlessStream,
         Kind::Health | Kind::HealthWatch => CallKind::Probe,

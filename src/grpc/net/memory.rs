@@ -169,7 +169,7 @@ impl Budget {
             Kind::History => return acquire_all_permits(&self.histories).await,
             Kind::Watch | Kind::HealthWatch => Arc::clone(&self.streams).try_acquire_owned().ok(),
             Kind::Export | Kind::Reflection => Box::pin(self.begin_long_stream()).await,
-            Kind::Unary | Kind::Read | Kind::ReportStream | Kind::Health => return None,
+            Kind::Unary | Kind::Renewal | Kind::Read | Kind::ReportStream | Kind::Health => return None,
         };
 
         let unused = self.streams.available_permits();

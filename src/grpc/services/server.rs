@@ -1,11 +1,11 @@
-//! Implements `ServerService`: information about the server and the caller, and the list of deck keys.
+//! Implements `ServerService`: information about the server and the caller, the list of deck keys, and the lease.
 
 use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
 use super::lists::authorise_list;
-use crate::dealer::Dealer;
+use crate::dealer::{Dealer, run_to_completion};
 use crate::grpc::access;
 use crate::grpc::convert::{self, ValidateAll};
 use crate::pb;
@@ -20,7 +20,7 @@ impl ServerService for ServerApi {
         request: Request<pb::GetServerInfoRequest>,
     ) -> Result<Response<pb::GetServerInfoResponse>, Status> {
         let (requester, _) = access::authorise(request)?;
-        Ok(Response::new(convert::server_info(&requester.caller, self.0.is_play_stopped(), self.0.is_sandbox())))
+        Ok(Response::new(convert::server_info(&requester.caller, &self.0)))
     }
 
     async fn list_deck_keys(
@@ -31,5 +31,24 @@ impl ServerService for ServerApi {
         let (after, size) =
             (convert::decode_key_token(&request.page_token), convert::parse_page_size(request.page_size)).all()?;
         Ok(tokens.issue_in(Response::new(convert::deck_keys_response(&self.0.deck_keys().await?, after, size))))
+    }
+
+    async fn renew_lease(
+        &self,
+        request: Request<pb::RenewLeaseRequest>,
+    ) -> Result<Response<pb::RenewLeaseResponse>, Status> {
+        access::authorise(request)?;
+        let dealer = Arc::clone(&self.0);
+        // In a large room, ending a lapse can take longer than the caller waits.
+        run_to_completion(async move { dealer.renew_lease().await }).await?;
+        Ok(Response::new(pb::RenewLeaseResponse {}))
+    }
+
+    async fn end_lease(&self, request: Request<pb::EndLeaseRequest>) -> Result<Response<pb::EndLeaseResponse>, Status> {
+        let (requester, _) = access::authorise(request)?;
+        let dealer = Arc::clone(&self.0);
+        run_to_completion(async move { dealer.end_lease().await }).await?;
+        tracing::warn!(caller = requester.caller.name.as_str(), "the platform's lease was ended");
+        Ok(Response::new(pb::EndLeaseResponse {}))
     }
 }

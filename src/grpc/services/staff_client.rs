@@ -77,6 +77,7 @@ calls! {
     ResumeTournament(ResumeTournamentRequest) = staff.resume_tournament,
     Deposit(DepositRequest) = wallets.deposit,
     Withdraw(WithdrawRequest) = wallets.withdraw,
+    PayFromHouse(PayFromHouseRequest) = wallets.pay_from_house,
     CollectRake(CollectRakeRequest) = wallets.collect_rake,
     LeaveSeat(LeaveSeatRequest) = tables.leave_seat,
     Settle(SettleRequest) = hands.settle,

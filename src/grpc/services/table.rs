@@ -217,11 +217,7 @@ impl TableService for TableApi {
         let (context, table, player) =
             parse_seat_request(&request.request_id, &requester, &request.table_id, &request.player_id)?;
 
-        let command = if request.play_on {
-            TableCommand::LeaveAfterPlay { player: player.clone() }
-        } else {
-            TableCommand::LeaveSeat { player: player.clone(), after_hand: request.after_hand }
-        };
+        let command = convert::parse_departure(&request, player.clone())?;
         let left =
             self.run_command_with_rights(requester.rights(), table, TableRequest::Table(command), context).await?;
 

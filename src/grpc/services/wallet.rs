@@ -1,4 +1,4 @@
-//! Implements `WalletService`: deposits, withdrawals, balances, transfers and rake collection.
+//! Implements `WalletService`: payments, balances, transfers and rake collection.
 
 use std::ops::RangeBounds;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ pub(super) async fn read_booked_payment(
 }
 
 impl WalletApi {
-    /// Executes a deposit or withdrawal, and returns the wallet and the payment's own transfer.
+    /// Executes a payment, and returns the wallet and the payment's own transfer.
     async fn run_payment(
         &self,
         (context, transfer, expected_seq): (RequestContext, Transfer, Option<Seq>),
@@ -145,6 +145,17 @@ impl WalletService for WalletApi {
         let payment = (context, convert::parse_withdrawal(&request), convert::parse_wallet_seq(request.expected_seq));
         let (wallet, transfer) = self.run_payment(payment.all()?).await?;
         Ok(Response::new(pb::WithdrawResponse { wallet: Some(wallet), transfer: Some(transfer) }))
+    }
+
+    async fn pay_from_house(
+        &self,
+        request: Request<pb::PayFromHouseRequest>,
+    ) -> Result<Response<pb::PayFromHouseResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let (context, transfer) =
+            (requester.build_request_context(&request.request_id), convert::parse_house_payment(&request)).all()?;
+        let (wallet, transfer) = self.run_payment((context, transfer, None)).await?;
+        Ok(Response::new(pb::PayFromHouseResponse { wallet: Some(wallet), transfer: Some(transfer) }))
     }
 
     async fn get_wallet(

@@ -6,6 +6,7 @@ use super::audit::rows::RowAudit;
 use super::audit::schema::SchemaAudit;
 use super::catch_up::CatchUp;
 use super::hand_lists::MonthlyPartitions;
+use super::lease::LeaseStore;
 use super::link::{Heartbeat, Link};
 use super::log::LogStore;
 use super::reports::ReportStore;
@@ -31,6 +32,8 @@ pub struct Parts<'a> {
     pub staff: &'a dyn StaffStore,
     /// The clocks of tournaments.
     pub clocks: &'a dyn ClockStore,
+    /// The platform's lease.
+    pub lease: &'a dyn LeaseStore,
     /// What reveals a copy of the database, and whether the room is held.
     pub stamps: &'a dyn StampStore,
     /// The queries for auditing the signed log, the decks and the chips.
@@ -53,7 +56,7 @@ impl<'a> Parts<'a> {
     /// Returns the required parts of a store that implements them all itself.
     pub fn required<S>(store: &'a S) -> Parts<'a>
     where
-        S: LogStore + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore + StampStore,
+        S: LogStore + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore + LeaseStore + StampStore,
         S: LogAudit + ReportAudit + RowAudit + SchemaAudit,
     {
         Parts {
@@ -63,6 +66,7 @@ impl<'a> Parts<'a> {
             wallet_lists: store,
             staff: store,
             clocks: store,
+            lease: store,
             stamps: store,
             log_audit: store,
             report_audit: store,

@@ -8,8 +8,8 @@ use crate::ledger::{Transfer, TransferKind, WalletKey};
 use crate::record::TableRecord;
 
 /// The `kind` of the player's newest suspension or reinstatement, and an encoded table record. The table record belongs
-/// to the wallet's latest transfer, ignoring deposits. It is `None` if there is no such transfer, or if the transfer
-/// involved no table.
+/// to the wallet's latest transfer, ignoring payments into it. It is `None` if there is no such transfer, or if the
+/// transfer involved no table.
 pub type SuspensionState = (String, Option<Vec<u8>>);
 
 /// A commit that may be forbidden if its player is suspended.

@@ -7,6 +7,9 @@ use parking_lot::Mutex;
 use crate::record::Micros;
 use crate::world::Stopwatch;
 
+/// The SQL for the database's current time, in microseconds.
+pub(super) const NOW_MICROS: &str = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
+
 /// The local clock is assumed to drift from the database's clock by at most the elapsed time divided by this number.
 const DRIFT_DIVISOR: u32 = 1_000;
 

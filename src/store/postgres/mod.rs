@@ -12,6 +12,7 @@ mod catch_up;
 mod clock;
 mod deck_keys;
 mod error;
+mod lease;
 mod link;
 mod log;
 mod migrate;

@@ -6,13 +6,12 @@ use sqlx::query::{Query, QueryAs};
 use sqlx::{query, query_as};
 
 use super::PostgresStore;
+use super::clock::NOW_MICROS;
 use crate::engine::{Micros, TournamentClock, TournamentKey};
 use crate::store::interface::StoreError;
 use crate::store::interface::staff::{StaffRecord, StaffRequest};
 use crate::store::interface::tournaments::{ClockChange, ClockStore, StoredClock};
 use crate::store::shared::tournaments::{MARK_COPIED, RECORD_HEARTBEAT, SWAP_CLOCK, build_clocks_query, decode_clocks};
-
-const NOW_MICROS: &str = "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint";
 
 #[async_trait]
 impl ClockStore for PostgresStore {

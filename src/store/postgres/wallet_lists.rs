@@ -67,8 +67,10 @@ fn transfers_query(
 ) -> TypedQuery<TransferRow> {
     let (is_listed, name) = match source {
         Source::Owner(owner) => (OWNER_CONDITION, owner.as_str()),
-        Source::Payments(Currencies::All) => ("seat IS NULL", ""),
-        Source::Payments(Currencies::One(name)) => ("seat IS NULL AND split_part(player, ' ', 2) = $1", name.as_str()),
+        Source::Payments(Currencies::All) => ("seat IS NULL AND purpose IS NULL", ""),
+        Source::Payments(Currencies::One(name)) => {
+            ("seat IS NULL AND purpose IS NULL AND split_part(player, ' ', 2) = $1", name.as_str())
+        }
     };
     let (follows, follows_or_equals, direction) = if oldest_first { (">", ">=", "ASC") } else { ("<", "<=", "DESC") };
     let timestamp = |parameter: u8| format!("timestamptz 'epoch' + ${parameter} * interval '1 microsecond'");
@@ -92,7 +94,7 @@ fn transfers_query(
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
     let page_where = |condition| {
         format!(
-            "SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat \
+            "SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat, purpose \
              FROM wallet_records WHERE {condition} AND {in_period} AND {after_cursor} {order}"
         )
     };

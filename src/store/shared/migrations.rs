@@ -32,6 +32,8 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (22, "play_stops", include_str!("../../../migrations/postgres/0022_play_stops.sql")),
     (23, "payments", include_str!("../../../migrations/postgres/0023_payments.sql")),
     (24, "stamps", include_str!("../../../migrations/postgres/0024_stamps.sql")),
+    (25, "lease", include_str!("../../../migrations/postgres/0025_lease.sql")),
+    (26, "house_payments", include_str!("../../../migrations/postgres/0026_house_payments.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -52,6 +54,8 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (22, "play_stops", include_str!("../../../migrations/sqlite/0022_play_stops.sql")),
     (23, "payments", include_str!("../../../migrations/sqlite/0023_payments.sql")),
     (24, "stamps", include_str!("../../../migrations/sqlite/0024_stamps.sql")),
+    (25, "lease", include_str!("../../../migrations/sqlite/0025_lease.sql")),
+    (26, "house_payments", include_str!("../../../migrations/sqlite/0026_house_payments.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.

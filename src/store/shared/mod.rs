@@ -2,6 +2,7 @@
 
 pub(super) mod batch;
 pub(super) mod hand_search;
+pub(super) mod lease;
 pub(super) mod locks;
 pub(super) mod log;
 pub(super) mod log_audit;

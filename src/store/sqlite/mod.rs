@@ -13,6 +13,7 @@ mod error;
 mod file;
 mod hand_lists;
 mod hands;
+mod lease;
 mod lists;
 mod lock;
 mod log;

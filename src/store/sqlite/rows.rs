@@ -55,11 +55,14 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
         let chips = Chips::new(amount.saturating_abs()).ok_or_else(|| decode_error("the amount is too large"))?;
         let (table, seq): (Option<TableId>, Option<Seq>) = (row.try_get("table_id")?, row.try_get("table_seq")?);
         let seat: Option<u8> = row.try_get("seat")?;
+        // A reader does not migrate an older file, which lacks the column.
+        let purpose: Option<i64> = if row.try_column("purpose").is_ok() { row.try_get("purpose")? } else { None };
         // The books sum the columns themselves, so only one set of values may decode to each transfer.
         let is_payment = table.is_none() && seq.is_none();
         let kind = match (table.zip(seq), seat.map(Seat::new)) {
-            (None, None) if is_payment && amount > 0 => TransferKind::Deposit,
-            (None, None) if is_payment => TransferKind::Withdrawal,
+            (None, None) if is_payment => TransferKind::from_payment_row(amount, purpose)
+                .ok_or_else(|| decode_error("a transfer has an unknown purpose"))?,
+            (Some(_), _) if purpose.is_some() => return Err(decode_error("a transfer has both a table and a purpose")),
             // A transfer with seat number 0 is a collection of rake.
             (Some((table, seq)), Some(None)) if seat == Some(0) && amount > 0 => TransferKind::Rake { table, seq },
             (Some(_), Some(None)) => return Err(decode_error("a transfer has an invalid seat, or negative rake")),

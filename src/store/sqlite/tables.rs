@@ -92,6 +92,20 @@ async fn check_preconditions(conn: &mut SqliteConnection, change: &TableChange) 
     if (hash, latest) == (change.previous, change.latest) { Ok(()) } else { Err(StoreError::Conflict) }
 }
 
+/// Writes both sides of a payment from the house, with the same time.
+pub(super) async fn write_house_payment(
+    conn: &mut SqliteConnection,
+    sides: &[NewTransfer; 2],
+    at: Option<Micros>,
+) -> Result<(), StoreError> {
+    let now = query_scalar("SELECT coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER))").bind(at);
+    let now = now.fetch_one(&mut *conn).await.map_err(to_store_error)?;
+    for side in sides {
+        write_transfer(conn, side, Some(Micros(now))).await?;
+    }
+    Ok(())
+}
+
 /// Writes a transfer. The database moves the chips.
 pub(super) async fn write_transfer(
     conn: &mut SqliteConnection,
@@ -103,7 +117,7 @@ pub(super) async fn write_transfer(
     let kind = &new.transfer.kind;
     let (table, table_seq): (Option<TableId>, Option<Seq>) = kind.table().unzip();
 
-    // Reject a repeated deposit or withdrawal. A transfer at a table is checked with the table's record instead.
+    // Reject a repeated payment. A transfer at a table is checked with the table's record instead.
     if table.is_none() {
         let sql = "SELECT EXISTS ( \
                        SELECT 1 FROM wallet_records \
@@ -122,12 +136,15 @@ pub(super) async fn write_transfer(
     }
 
     let sql = "INSERT INTO wallet_records \
-                   (player, seq, actor, request_id, amount, table_id, table_seq, seat, hash, bytes, stored_at) \
-               VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
+                   (player, seq, actor, request_id, amount, table_id, table_seq, seat, purpose, hash, bytes, \
+                    stored_at) \
+               VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
+                   coalesce(?, CAST(unixepoch('subsec') * 1000000 AS INTEGER)))";
     let query = sqlx::query(sql).bind(player).bind(new.record.seq).bind(&new.request.actor).bind(&new.request.id);
     // A collection of rake is stored with seat number 0.
     let seat = table.map(|_| kind.seat().map_or(0, Seat::number));
     let query = query.bind(new.transfer.gain()).bind(table).bind(table_seq).bind(seat);
+    let query = query.bind(kind.purpose().map(|purpose| purpose as i64));
     query.bind(new.record.hash).bind(&new.record.bytes[..]).bind(at).execute(conn).await.map_err(to_store_error)?;
     Ok(())
 }

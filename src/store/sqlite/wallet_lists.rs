@@ -67,7 +67,8 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (in_page, order) = page_clauses(query.oldest_first);
         let in_currency = "(?1 IS NULL OR substr(player, instr(player || ' ', ' ') + 1) = ?1)";
-        let sql = format!("SELECT * FROM wallet_records WHERE seat IS NULL AND {in_currency} AND {in_page} {order}");
+        let is_payment = format!("seat IS NULL AND {} IS NULL", self.purpose_sql().await?);
+        let sql = format!("SELECT * FROM wallet_records WHERE {is_payment} AND {in_currency} AND {in_page} {order}");
 
         let rows = query_as(AssertSqlSafe(sql)).bind(query.currencies.single_currency().map(Currency::as_str));
         self.read_list_page(bind_page(rows, [query.from, query.until], query.oldest_first, after, limit)).await

@@ -78,7 +78,8 @@ class Game:
 
 
 def example(api, call):
-    # The example of an earlier call may have stopped play.
+    # The example of an earlier call may have begun a lease, or stopped play.
+    api.call("EndLease", {})
     if api.call("GetServerInfo", {})["playStopped"]:
         api.call("ResumePlay", {"requestId": str(uuid4())})
 
@@ -100,6 +101,9 @@ def example(api, call):
         game.play()
     if call == "GetEvidence":
         game.wait_for_log()
+    if call == "PayFromHouse":
+        game.call("Deposit", playerId="house", amount="1000")
+        game.values["type"] = "TRANSFER_TYPE_BONUS"
     if call == "SeizeChips":
         game.call("SuspendPlayer")
 

@@ -21,6 +21,8 @@ export const FORMS: Record<string, string[]> = {
   remove: [...MANAGERS, "ann"],
   deposit: ["cashier"],
   withdraw: ["cashier", "operator"],
+  "pay-bonus": ["cashier"],
+  "pay-refund": ["cashier"],
   "collect-rake": ["operator"],
   void: ["operator"],
   "open-deck": ["auditor"],
@@ -32,6 +34,7 @@ export const FORMS: Record<string, string[]> = {
   resume: MANAGERS,
   "stop-play": ["platform", "operator"],
   "resume-play": ["platform", "operator"],
+  "end-lease": ["platform", "operator"],
 };
 
 /** The pages about a hand of ann and bob. With `wait`, a page includes its reports even if they are slow. */
@@ -97,6 +100,9 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   yield ["cashier", "/do/withdraw", { player_id: "ann", amount: "1" }];
   yield ["operator", "/do/collect-rake", { table_id }];
   yield ["operator", "/do/withdraw", { player_id: "house", amount: "1" }];
+  await room.api.deposit({ playerId: "house", amount: 2n });
+  yield ["cashier", "/do/pay-bonus", { player_id: "ann", amount: "1" }];
+  yield ["cashier", "/do/pay-refund", { player_id: "ann", amount: "1" }];
   yield ["auditor", "/do/open-deck", { hand_id: handId, opened_by: "audit", reason: "a complaint" }];
   yield ["table-manager", "/do/add-chips", bob, "platform"];
   yield ["table-manager", "/do/remove", bob, "platform"];
@@ -120,4 +126,6 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   yield ["table-manager", "/do/resume", cup, "platform"];
   yield ["operator", "/do/stop-play", { reason: "an incident" }, "platform"];
   yield ["operator", "/do/resume-play", {}, "platform"];
+  await room.api.renewLease({});
+  yield ["operator", "/do/end-lease", {}, "platform"];
 }

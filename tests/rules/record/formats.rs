@@ -7,8 +7,8 @@ use prost::Message;
 use razz_dealer::internal::engine::{
     Currency, Event, LeaveCause, Level, Micros, Occupant, Opening, PlayerName, Stakes, Stops, TableEvent, Tournament,
 };
-use razz_dealer::internal::ledger::{Transfer, TransferKind};
-use razz_dealer::internal::record::TableRecord;
+use razz_dealer::internal::ledger::{Purpose, Transfer, TransferKind};
+use razz_dealer::internal::record::{TableRecord, WalletRecord};
 use razz_dealer::pb::record as pb;
 
 use super::random_play::{chips, player, seat};
@@ -122,6 +122,17 @@ pub fn format_4_records() -> Vec<Record> {
     ]
 }
 
+/// Returns both sides of a bonus and of a refund.
+pub fn format_6_records() -> Vec<Record> {
+    let sides = [Purpose::Bonus, Purpose::Refund].map(|purpose| {
+        let mut paid = golden::buy_in();
+        paid.transfer.kind = TransferKind::FromHouse(purpose);
+        let paying = WalletRecord { transfer: paid.transfer.other_side().expect("the house's side"), ..paid.clone() };
+        [paid, paying].map(Record::Wallet)
+    });
+    sides.concat()
+}
+
 /// Returns a record for each addition since format 1, with the format that it needs. Each record uses as few other
 /// additions as it can, because they would hide that its own does not raise the format.
 pub fn additions() -> impl Iterator<Item = (u8, Record)> {
@@ -138,6 +149,7 @@ pub fn additions() -> impl Iterator<Item = (u8, Record)> {
         (5, super::cut::format_5_records()),
         (5, with_clocks().to_vec()),
         (5, with_guests().to_vec()),
+        (6, format_6_records()),
     ];
     by_format.into_iter().flat_map(|(number, records)| records.into_iter().map(move |record| (number, record)))
 }
@@ -166,7 +178,7 @@ fn record_with_new_fields_requires_the_newer_format() {
 
 #[test]
 fn record_without_new_fields_keeps_older_format() {
-    // These records use nothing that formats 4 and 5 added.
+    // These records use nothing that formats 4 to 6 added.
     let random_records = (0..10).flat_map(super::random_table_records);
     let records = random_records.chain(super::wallet_records()).chain(super::golden_records());
 
@@ -174,7 +186,7 @@ fn record_without_new_fields_keeps_older_format() {
         let mut bytes = record.encode();
         assert!(format_number(&bytes) < 4, "{record:?}");
 
-        for newer in [4, 5] {
+        for newer in 4..=6 {
             bytes[FORMAT_BYTE] = newer;
             assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} has a second encoding");
         }

@@ -12,12 +12,11 @@ mod releases;
 use std::collections::BTreeSet;
 
 use prost::Message;
+use random_play::{Dice, TableHistory, chips, player, random_table_settings, seat};
 use razz_dealer::internal::engine::{Deck, DeckOrigin, Event, TableCommand};
 use razz_dealer::internal::ledger::TransferKind;
 use razz_dealer::internal::record::{HandRecord, OpenDeck, Proof, RecordError, TableRecord, WalletRecord};
 use razz_dealer::pb::record as pb;
-
-use random_play::{Dice, TableHistory, chips, player, random_table_settings, seat};
 
 /// A record of any kind.
 #[derive(Clone, PartialEq, Debug)]
@@ -73,12 +72,14 @@ fn event_names(record: &Record) -> Vec<&'static str> {
             TransferKind::BuyIn { .. } => "BuyIn",
             TransferKind::CashOut { .. } => "CashOut",
             TransferKind::Rake { .. } => "Rake",
+            TransferKind::FromHouse(_) => "FromHouse",
+            TransferKind::ToPlayer(_) => "ToPlayer",
         }],
     }
 }
 
 /// The number of kinds of hand events, table events and transfers.
-const EVENT_KINDS: usize = 23 + 17 + 5;
+const EVENT_KINDS: usize = 23 + 17 + 7;
 
 /// Returns the kind of each event or transfer, as it appears in the encoded protobuf message.
 fn encoded_kinds(record: &Record) -> Vec<String> {
@@ -102,7 +103,7 @@ fn encoded_kinds(record: &Record) -> Vec<String> {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn every_event_kind_round_trips_through_encoding() {
-    let additions = formats::format_4_records().into_iter().chain(cut::format_5_records());
+    let additions = [formats::format_4_records(), cut::format_5_records(), formats::format_6_records()].concat();
     let records = (0..200).flat_map(random_table_records).chain(wallet_records()).chain(additions);
 
     let mut seen = BTreeSet::new();
@@ -148,7 +149,7 @@ fn record_bytes_do_not_depend_on_down_cards() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn changed_bytes_never_decode_to_same_record() {
-    let additions = formats::format_4_records().into_iter().chain(cut::format_5_records());
+    let additions = [formats::format_4_records(), cut::format_5_records(), formats::format_6_records()].concat();
     let random_sample = random_table_records(3).into_iter().step_by(7);
 
     for record in golden_records().chain(wallet_records()).chain(additions).chain(random_sample) {

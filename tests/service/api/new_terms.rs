@@ -1,5 +1,6 @@
 //! Tests `UpdateTable` with `sit_players_out`, after which nobody plays on terms that they have not accepted.
 
+use razz_dealer::internal::ledger::TableId;
 use razz_dealer::pb;
 use support::errors::assert_error;
 use support::requests::{deal, settings, sit_in, update};
@@ -53,5 +54,24 @@ async fn tournament_players_are_not_sat_out_because_they_would_still_pay_antes()
     assert_error(&refused, "InvalidArgument FIELD_INVALID");
     assert!(refused.message().starts_with("sit_players_out: "), "{refused}");
     assert!(dealer.table().await.state.seats.iter().all(|(_, seat)| seat.as_ref().is_none_or(|it| !it.sitting_out)));
+    server.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn bots_that_sit_in_at_once_cannot_keep_the_terms_from_changing() {
+    let mut server = TestServer::with_table(pb::RulesPreset::Club, true).await;
+    let mut bots = tokio::task::JoinSet::new();
+    for number in 1..=3 {
+        let mut client = server.client.clone();
+        bots.spawn(async move { while client.tables.sit_in(sit_in(number)).await.is_ok() {} });
+    }
+
+    server.client.tables.update_table(new_rules()).await.expect("new terms");
+    bots.shutdown().await;
+
+    let id = uuid::Uuid::parse_str(support::requests::TABLE).expect("an ID").into_bytes();
+    let records = support::records::read_table_and_hands(&*server.store, TableId(id)).await;
+    let sat_out = records.iter().filter(|(origin, _)| origin.request_id.starts_with("new terms"));
+    assert_eq!(sat_out.count(), 3);
     server.stop().await;
 }

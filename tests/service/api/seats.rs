@@ -117,3 +117,27 @@ async fn player_who_rejoins_within_return_window_must_bring_back_winnings() {
     assert_eq!((back.seat, back.table.expect("a table").table_id.as_str()), (winner.seat, TABLE));
     server.stop().await;
 }
+
+#[tokio::test]
+async fn sit_in_cancels_only_a_departure_that_the_platform_made_cancellable() {
+    // Each case says of each `LeaveSeat` whether it is cancellable, and whether the player keeps the seat.
+    let cases: [(&[bool], bool); 4] =
+        [(&[true], true), (&[false], false), (&[false, true], false), (&[true, false], false)];
+
+    for (requests, stays) in cases {
+        let mut server = TestServer::with_table(pb::RulesPreset::Club, true).await;
+        let hand = server.deal().await;
+        for &cancellable in requests {
+            let leave = pb::LeaveSeatRequest { play_on: true, cancellable, ..support::requests::leave_seat(1) };
+            server.client.tables.leave_seat(leave).await.expect("leaves later");
+        }
+
+        server.client.tables.sit_in(support::requests::sit_in(1)).await.expect("sat in");
+        server.play_out(hand).await;
+        server.dealer.do_due().await;
+
+        let is_seated = |table: pb::Table| table.players.iter().any(|it| it.seat == 1 && !it.leaving);
+        assert_eq!(is_seated(server.table().await), stays, "{requests:?}");
+        server.stop().await;
+    }
+}

@@ -119,9 +119,11 @@ async fn tournament_table_uses_the_current_levels_stakes() {
     assert_eq!(server.deal().await.stakes, HIGH_STAKES);
 
     // A player who is moved to another table plays the open hand to its end.
-    let moved = pb::LeaveSeatRequest { play_on: true, ..leave_seat(1) };
+    let moved = pb::LeaveSeatRequest { play_on: true, cancellable: true, ..leave_seat(1) };
     let table = server.client.tables.leave_seat(moved).await.expect("moved").into_inner().table.expect("a table");
     assert!(table.players[0].leaving && table.players[0].plays_on);
+    server.client.tables.sit_in(support::requests::sit_in(1)).await.expect("sat in");
+    assert!(server.table().await.players[0].leaving, "nothing cancels a move");
     server.stop().await;
 }
 

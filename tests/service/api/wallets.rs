@@ -225,6 +225,7 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
     let mut server = TestServer::with_store(store).await;
     server.seat_three(pb::RulesPreset::Pokerstars, true).await;
     server.deposit(4, 500).await;
+    server.client.wallets.deposit(support::requests::deposit_for_house(5)).await.expect("funds");
     server.deal().await;
 
     let minute = Some(prost_types::Duration { seconds: 60, nanos: 0 });
@@ -251,12 +252,15 @@ async fn new_features_are_rejected_until_upgrade_finishes() {
             change!(tables.take_seat(pb::TakeSeatRequest { display_name: "Jürgen".to_owned(), ..take_seat(4, 200) })),
             change!(tables.leave_seat(pb::LeaveSeatRequest { play_on: true, ..leave_seat(1) })),
             change!(tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() })),
+            change!(wallets.pay_from_house(support::requests::bonus(1, 5))),
+            read!(server.renew_lease(pb::RenewLeaseRequest {})),
         ]
     };
 
     // These are the features that the errors name, in the order of the calls.
     let features = "a currency, a reference, a currency, a reference, a currency, stops_in_outage, sit_out_limit, \
-                    sit_out_limit, a player's display_name, play_on, CloseTable with after_hand";
+                    sit_out_limit, a player's display_name, play_on, CloseTable with after_hand, \
+                    a payment from the house, a lease";
     assert_eq!(features.split(", ").count(), calls().len());
     let too_early =
         |(call, feature)| (call, refusal!("UPGRADE_NOT_FINISHED", format!("{feature} needs"), "migrate --finish"));

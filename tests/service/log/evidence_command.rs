@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use razz_dealer::internal::dealer::HandResponse;
+use razz_dealer::internal::dealer::{HandResponse, TableRequest};
 use razz_dealer::internal::keyfile::load_or_create;
 use razz_dealer::internal::record::{ChainedRecord, HandRecord, Stream};
 use razz_dealer::internal::world::World;
@@ -111,6 +111,42 @@ async fn evidence_command_signs_hand_left_unsigned_by_dealer() {
     let newest = format!(r#"hand 1 ({}) opened quietly by "board" (caller not checked): "collusion""#, stopped.hand.id);
     assert!(lines.len() == 2 && lines[0].ends_with(&newest) && lines[1].ends_with(r#": "complaint 17""#), "{openings}");
     stopped.db.reconcile().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn evidence_of_a_period_opens_each_deck_once_and_continues_when_repeated() {
+    let db = TestDb::sqlite();
+    let dealer = signing_dealer(&db, sealing_key(1)).await;
+    dealer.set_up_table(settings(), 3).await;
+    let hands = [play_folded_hand(&dealer).await, play_folded_hand(&dealer).await];
+    let third = dealer.deal().await;
+    let server = start_server(&dealer).await;
+    let folder = tempfile::tempdir().expect("a folder");
+    let (address, out) = (server.address().to_string(), folder.path().display().to_string());
+    let write = |more: &[&str]| {
+        block_in_place(|| run(&[&["evidence", "--connect", &address, "--out", &out], OPEN_DECK_ARGS, more].concat()))
+    };
+
+    for selection in [&["--until", "2020-01-01"][..], &["--from", "2020-01-01", "--player", "nobody"]] {
+        let empty = write(selection);
+        assert!(empty.code == Some(0) && empty.out.contains("0 written"), "{}{}", empty.out, empty.err);
+    }
+    let early = write(&["--from", "2020-01-01"]);
+    assert!(early.code == Some(3) && early.out.contains("2 written, 0 already there, 1 missing"), "{}", early.out);
+
+    let void = TableRequest::Void { hand: third.view.number, reason: "a misdeal".into() };
+    dealer.play(void).await.expect("voided");
+    let again = write(&["--from", "2020-01-01"]);
+    assert!(again.code == Some(0) && again.out.contains("1 written, 2 already there, 0 missing"), "{}", again.out);
+
+    for hand in &hands {
+        let path = folder.path().join(format!("{}.open.json", hand.id));
+        assert!(parse_and_check_evidence(&fs::read_to_string(&path).expect("the file"), hand)["deck"].is_object());
+        assert_eq!(fs::metadata(path).expect("a file").permissions().mode() & 0o777, 0o600);
+    }
+    let records = dealer.table_records().await;
+    assert_eq!(records.iter().filter(|record| record.event.name() == "DeckOpened").count(), 3);
+    server.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

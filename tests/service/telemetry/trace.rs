@@ -17,7 +17,7 @@ const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
 /// The documented metrics and their units.
-const METRICS: [(&str, &str); 18] = [
+const METRICS: [(&str, &str); 19] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
     ("razz.commit.batch.size", "{command}"),
@@ -32,6 +32,7 @@ const METRICS: [(&str, &str); 18] = [
     ("razz.stderr.dropped_lines", "{line}"),
     ("razz.rake", "{chip}"),
     ("razz.play.stopped", "{stop}"),
+    ("razz.lease.lapsed", "{lapse}"),
     ("razz.room.held", "{hold}"),
     ("razz.ready", "{dealer}"),
     ("razz.settlements.failed", "{settlement}"),

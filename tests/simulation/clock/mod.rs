@@ -7,6 +7,7 @@ pub mod cut;
 mod elsewhere;
 mod fair_time;
 mod idle;
+mod lease;
 mod no_chips;
 mod outages;
 pub mod room;
@@ -17,7 +18,6 @@ mod viewers;
 
 use razz_dealer::internal::dealer::DealerError;
 use razz_dealer::internal::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};
-
 use room::{
     HOUR_MS, ONE_DEALER, Room, TAKEOVER_MS, THREE_DEALERS, THREE_PLAYERS, TURN_MS, TURN_SECS, TWO_DEALERS, player,
     settings,

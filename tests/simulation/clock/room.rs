@@ -110,7 +110,7 @@ impl Room {
     /// Starts an additional dealer with an empty cache.
     pub fn start_dealer(&mut self) {
         let store = Arc::clone(&self.store);
-        let seed = 40 + self.dealers.len() as u64;
+        let seed = 40 + self.idle.len() as u64;
         let dealer = Dealer::new(store, World::scripted(0, 1, seed), SealingKey::new([1; 32]), Decks::OsEntropy);
         self.dealers.push(Some(Arc::new(dealer)));
         self.idle.push(IdleHands::default());

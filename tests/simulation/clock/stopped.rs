@@ -8,7 +8,7 @@ use super::idle::{SIT_OUT_LIMIT_MS, freed_seats, sit_out, with_sit_out_limit};
 use super::room::{Room, TAKEOVER_MS, THREE_PLAYERS, TWO_DEALERS, TWO_PLAYERS, player};
 
 /// Stops or resumes play through a dealer that dies at once, so that the others must find out for themselves.
-async fn change_play(room: &mut Room, kind: StaffKind) {
+pub async fn change_play(room: &mut Room, kind: StaffKind) {
     let request = room.context().staff_request(kind, "", "why", "");
     room.start_dealer();
     room.dealers.pop().flatten().expect("a dealer").stop_or_resume_play(&request).await.expect("a record");

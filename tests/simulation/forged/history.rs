@@ -12,9 +12,9 @@ use razz_dealer::internal::engine::{
     Currency, Level, Micros, PlayerName, Rake, Stakes, Street, TableSettings, Tournament, Viewer,
 };
 use razz_dealer::internal::fairness::{CardSecret, SealingKey};
-use razz_dealer::internal::ledger::TableId;
+use razz_dealer::internal::ledger::{Purpose, TableId, Transfer, TransferKind};
 use razz_dealer::internal::world::World;
-use support::wallet_of;
+use support::{wallet_key, wallet_of};
 
 use crate::clock::cut::with_cuts;
 use crate::clock::room::{NO_PLAYERS, ONE_DEALER, Room, TABLE, chips, player, settings};
@@ -47,7 +47,17 @@ pub async fn full_history() -> Arc<MemoryStore> {
     leave_in_a_hand(&mut room).await;
     lose_all_chips(&mut room).await;
     cut_decks(&mut room).await;
+    pay_from_house(&mut room, 8, 3).await;
     room.store
+}
+
+/// Deposits chips for the house, and pays them to a player as a bonus.
+pub async fn pay_from_house(room: &mut Room, seat: u8, units: i64) {
+    let context = room.context();
+    room.dealer(0).deposit(wallet_key("house"), chips(units), &context).await.expect("a deposit");
+    let bonus = Transfer::for_wallet(&wallet_of(&player(seat)), chips(units), TransferKind::FromHouse(Purpose::Bonus));
+    let context = room.context();
+    room.dealer(0).pay(&bonus, None, &context).await.expect("a bonus");
 }
 
 pub async fn history_with_only_cuts() -> Arc<MemoryStore> {

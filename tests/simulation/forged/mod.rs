@@ -94,8 +94,12 @@ impl Forgery {
                     let wallet = data.wallets.get_mut(key).expect("a wallet");
                     let copied = WalletRecord::decode(&sealed.bytes).or_else(|_| WalletRecord::decode(&record.bytes));
                     (wallet.tip, wallet.records[index].transfer) = (tip, copied.expect("a record").transfer);
-                    // The real databases have no column for the reference.
-                    wallet.records[index].transfer.reference = None;
+                    // The real databases have no column for the reference or the payee.
+                    let row = &mut wallet.records[index].transfer;
+                    (row.reference, row.payee) = (None, None);
+                    if let Some(known) = wallet.requests.values_mut().find(|known| known.seq == sealed.seq) {
+                        known.clone_from(&sealed);
+                    }
                     &mut wallet.records[index].stored
                 }
             };

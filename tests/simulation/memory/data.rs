@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use razz_dealer::internal::engine::{Chips, Currency, Event, Occupant, PerSeat, PlayerId, TableChips, TableEvent};
+use razz_dealer::internal::engine::{
+    Chips, Currency, Event, Lease, Occupant, PerSeat, PlayerId, TableChips, TableEvent,
+};
 use razz_dealer::internal::evidence::Subject;
-use razz_dealer::internal::ledger::{HandId, PlayerResult, Seq, TableId, TransferKind, WalletKey};
+use razz_dealer::internal::ledger::{HandId, PlayerResult, Seq, TableId, Transfer, TransferKind, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, HandRecord, Hash, Micros, Stream, TableRecord, Tip};
 use razz_dealer::internal::store::{
     Act, Commit, Deal, End, Epoch, LatestHand, NewTransfer, RequestKey, SealedDeck, StoreError, StoredRecord,
@@ -83,6 +85,9 @@ pub struct Data {
     pub old_keys: BTreeMap<Vec<u8>, bool>,
     pub log: LogRows,
     pub staff: StaffRows,
+    pub lease: Lease,
+    /// The number of times that dealers have read the lease.
+    pub lease_reads: u64,
     pub audited_log: AuditedLog,
     /// Deposits minus withdrawals, for each currency.
     pub deposited: BTreeMap<Currency, i64>,
@@ -150,6 +155,10 @@ impl Data {
             Commit::Transfer(moved) => {
                 self.check_transfer(moved)?;
                 self.apply_transfer(moved);
+            }
+            Commit::HousePayment(sides) => {
+                sides.iter().try_for_each(|side| self.check_transfer(side))?;
+                sides.iter().for_each(|side| self.apply_transfer(side));
             }
         }
         if let Some(player) = moved_player {
@@ -382,7 +391,7 @@ impl Data {
         wallet.currency = moved.transfer.currency.clone();
         wallet.balance += gain;
         wallet.tip = moved.record.tip();
-        wallet.records.push(StoredTransfer { stored, transfer: moved.transfer.clone() });
+        wallet.records.push(StoredTransfer { stored, transfer: Transfer { payee: None, ..moved.transfer.clone() } });
         let Some((id, _)) = moved.transfer.kind.table() else {
             wallet.requests.insert(moved.request.clone(), moved.record.clone());
             *self.deposited.entry(moved.transfer.currency.clone()).or_default() += gain;

@@ -5,6 +5,7 @@ mod absent;
 mod audited_log;
 mod clocks;
 mod data;
+mod lease;
 mod lists;
 mod log;
 mod reads;

@@ -248,14 +248,14 @@ impl Exclusions {
 }
 
 /// Whether the record moved a player to another table of a tournament, which a suspension allows. Like the store,
-/// this looks at the wallet's previous transfer that is not a deposit.
+/// this looks at the wallet's previous transfer that is not a payment into it.
 async fn is_tournament_move(inputs: &Inputs<'_>, entry: &PlayerRecord) -> Result<bool, StoreError> {
     let Some(mut seq) = entry.tournament_buy_in else { return Ok(false) };
     let wallet = TransferScope::wallet(entry.check.wallet.clone());
     let newest_first = TransferQuery { oldest_first: false, ..TransferQuery::all(wallet) };
     while let Some(previous) = inputs.store.transfers(&newest_first, Some(seq), 1).await?.pop() {
         seq = previous.stored.record.seq;
-        if previous.transfer.kind == TransferKind::Deposit {
+        if matches!(previous.transfer.kind, TransferKind::Deposit | TransferKind::FromHouse(_)) {
             continue;
         }
         let Some((table, seq)) = previous.transfer.kind.table() else { break };

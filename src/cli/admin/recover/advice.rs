@@ -54,6 +54,11 @@ pub(super) async fn advise_on_rejection(
             let advice = advise_on_seizure(&chips);
             (chips, advice)
         }
+        ("BALANCE_TOO_LOW", Call::PayFromHouse(_)) => {
+            let text =
+                "Insert CollectRake before it. If the rake came from lost hands, insert a Deposit for \"house\".";
+            return Ok(Some(Advice::new(text)));
+        }
         ("STILL_IN_HAND", Call::LeaveSeat(request)) => {
             return Ok(client.read_table(&request.table_id).await?.hand.as_ref().map(advise_on_open_hand));
         }

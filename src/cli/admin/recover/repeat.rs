@@ -30,6 +30,7 @@ fn subject_of(line: &Line) -> Subject<'_> {
         Call::SeizeChips(request) => Subject::Player(&request.player_id),
         Call::Deposit(request) => Subject::Player(&request.player_id),
         Call::Withdraw(request) => Subject::Player(&request.player_id),
+        Call::PayFromHouse(request) => Subject::Player(&request.player_id),
         Call::LeaveSeat(request) => Subject::Player(&request.player_id),
         Call::RevokeTokens(request) => Subject::Caller(&request.name),
         Call::RestoreTokens(request) => Subject::Caller(&request.name),
@@ -44,7 +45,7 @@ fn subject_of(line: &Line) -> Subject<'_> {
 /// Repeats the lines, prints why any of them failed, and returns how many are done.
 ///
 /// After a rejection, the later lines of its subject wait, so that a later block on withdrawals cannot prevent an
-/// earlier withdrawal. Deposits also wait for every earlier seizure, because any of them may be a refund of its chips.
+/// earlier withdrawal. Payments into wallets also wait for every earlier seizure, because they may refund its chips.
 pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow::Result<usize> {
     // The number of the line that each subject waits for.
     let mut awaited: HashMap<Subject<'_>, usize> = HashMap::new();
@@ -53,7 +54,9 @@ pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow
 
     for line in lines {
         let subject = subject_of(line);
-        if let (Action::Call(Call::Deposit(_)), Some(seizure)) = (&line.action, unbooked_seizure) {
+        if let (Action::Call(Call::Deposit(_) | Call::PayFromHouse(_)), Some(seizure)) =
+            (&line.action, unbooked_seizure)
+        {
             awaited.entry(subject).or_insert(seizure);
         }
 

@@ -1,23 +1,21 @@
-//! `razz-dealer evidence --receipts`: writes the evidence of all hands of a player to a folder.
+//! Writes the evidence of many hands to a folder. A repeated run skips the files that exist.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::time::error::Elapsed;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
-use super::without_receipt::{PlayedHand, report_hands_without_receipt};
-use super::{EvidenceArgs, FETCH_TIMEOUT, RETRY_DELAY, has_error_reason, print_verify_hint, sign_or_wait_for_evidence};
-use crate::cli::args::database::Mode;
+use super::{EvidenceArgs, FETCH_TIMEOUT, print_verify_hint, sign_or_wait_for_evidence};
 use crate::cli::args::error_hints;
+use crate::cli::audit::opening::with_new_request_id;
 use crate::cli::audit::source::{HandSource, error_reason};
-use crate::cli::audit::verify::read_receipts;
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
-use crate::cli::files::{self, AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
+use crate::cli::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
-use crate::evidence::receipts::Receipts;
+use crate::cli::progress::ProgressMeter;
+use crate::engine::PlayerId;
 use crate::os::shell_quote;
 use crate::pb;
 
@@ -27,34 +25,82 @@ const ESCAPED_CHARS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
 const MAX_UNAVAILABLE: u32 = 3;
 
 #[derive(Default)]
+pub(super) struct Selection {
+    pub hands: Vec<WantedHand>,
+    /// The number of further hands that cannot be requested, and that have already been reported.
+    pub unknown_count: usize,
+    /// The options with which `verify` should check the folder.
+    pub verify_options: Vec<String>,
+}
+
+pub(super) struct WantedHand {
+    pub id: String,
+    pub table: String,
+    pub number: u64,
+    /// The player whose hidden cards to include.
+    pub viewer: Option<PlayerId>,
+}
+
+impl WantedHand {
+    /// The name tells which cards the file has, so that a run never skips a hand because of a file with fewer cards.
+    fn file_name(&self, is_deck_open: bool) -> String {
+        let viewer = self.viewer.as_ref().map(|id| format!("-{}", utf8_percent_encode(id.as_str(), ESCAPED_CHARS)));
+        // The ID comes from the dealer, which must not choose the path.
+        let id = utf8_percent_encode(&self.id, ESCAPED_CHARS);
+        format!("{id}{}{}.json", viewer.unwrap_or_default(), if is_deck_open { ".open" } else { "" })
+    }
+}
+
+#[derive(Default)]
 struct Counts {
     written: usize,
     existing: usize,
     /// The number of missing hands that a later run may be able to fetch.
     postponed: usize,
-    /// The number of hands that the dealer refused to return, or whose ID is not in the receipts.
+    /// The number of hands that the dealer refused to return, or that could not be requested.
     failed: usize,
 }
 
-pub(super) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
-    anyhow::ensure!(args.out != Path::new("-"), "with --receipts, --out must be a folder");
-    let receipts = read_receipts(&args.receipts)?;
-    files::create_folders(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
-    let mut source = args.source.open_with_log_keys(Mode::Read, |url| args.log_keys(url)).await?;
-    let code = Box::pin(write_evidence_files(args, &mut source, &receipts)).await;
-    source.close().await;
-    code
+/// Writes the files, prints a summary, and returns the exit code.
+pub(super) async fn write_folder(
+    args: &EvidenceArgs,
+    source: &mut HandSource,
+    selection: &Selection,
+) -> anyhow::Result<u8> {
+    let meter = ProgressMeter::with_words("fetched", "of {len} hands");
+    let Counts { written, existing, postponed, failed } =
+        meter.show_during(Box::pin(write_files(args, source, selection, &meter))).await?;
+
+    say!("Evidence: {written} written, {existing} already there, {} missing.", postponed + failed);
+    if postponed > 0 {
+        warn(&format!("run this command again later to retry {postponed} of the missing hands"));
+    }
+    let arguments = [&[shell_quote(&args.out)], &selection.verify_options[..]].concat().join(" ");
+    // Ignore a timeout, because the message is only a hint.
+    let _ = timeout(FETCH_TIMEOUT, print_verify_hint(source, &arguments)).await;
+
+    Ok(match (failed, postponed) {
+        (0, 0) => CLEAN,
+        (0, _) => UNAVAILABLE,
+        _ => FINDING,
+    })
 }
 
-async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, receipts: &Receipts) -> anyhow::Result<u8> {
-    let hands_without_receipt = Box::pin(report_hands_without_receipt(source, receipts, &args.out)).await?;
-
-    let mut counts = Counts { failed: warn_about_unknown_hands(receipts), ..Counts::default() };
+async fn write_files(
+    args: &EvidenceArgs,
+    source: &mut HandSource,
+    selection: &Selection,
+    meter: &ProgressMeter,
+) -> anyhow::Result<Counts> {
+    let opening = args.opening.build_open_deck_options(source).await?;
+    let mut counts = Counts { failed: selection.unknown_count, ..Counts::default() };
     let mut unavailable_in_a_row = 0;
-    for ((table, number), id, player) in hands_to_fetch(receipts, hands_without_receipt) {
-        let player = player.as_str();
-        let path = args.out.join(format!("{id}-{}.json", utf8_percent_encode(player, ESCAPED_CHARS)));
-        let warn_missing = |why: &str| warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
+
+    for (done, hand @ WantedHand { id, table, number, viewer }) in (0..).zip(&selection.hands) {
+        meter.set_progress(done, selection.hands.len() as u64);
+        let path = args.out.join(hand.file_name(opening.is_some()));
+        let warn_missing =
+            |why: &str| meter.warn(&format!("no evidence for hand {number} of table {table} ({id}): {why}"));
 
         if path.is_file() {
             counts.existing += 1;
@@ -66,11 +112,13 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             continue;
         }
 
-        let request = pb::GetEvidenceRequest { hand_id: id.to_string(), as_player: player.to_owned(), open_deck: None };
-        let response = timeout(FETCH_TIMEOUT, fetch_evidence(args, source, &request))
-            .await
-            .context("the request timed out")
-            .flatten();
+        let request = pb::GetEvidenceRequest {
+            hand_id: id.clone(),
+            as_player: viewer.as_ref().map(ToString::to_string).unwrap_or_default(),
+            open_deck: opening.clone().map(with_new_request_id).transpose()?,
+        };
+        let response = timeout(FETCH_TIMEOUT, sign_or_wait_for_evidence(args, source, &request)).await;
+        let response = response.context("the request timed out").flatten();
         let is_unavailable =
             response.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
         unavailable_in_a_row = if is_unavailable { unavailable_in_a_row + 1 } else { 0 };
@@ -80,9 +128,7 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
                 save_evidence(&path, &response)?;
                 counts.written += 1;
             }
-            // An authentication failure is the only error from the dealer that ends the run. `NOT_ALLOWED` must not end
-            // it, because the dealer also returns that error for an unknown hand.
-            Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) if applies_to_all_hands(args, &error) => return Err(error),
             Err(error) => {
                 let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";
                 warn_missing(&format_error_chain(&error_hints::add_hint(error).await));
@@ -94,78 +140,21 @@ async fn write_evidence_files(args: &EvidenceArgs, source: &mut HandSource, rece
             }
         }
     }
-
-    print_summary(args, source, &counts).await;
-    Ok(match (counts.failed, counts.postponed) {
-        (0, 0) => CLEAN,
-        (0, _) => UNAVAILABLE,
-        _ => FINDING,
-    })
+    Ok(counts)
 }
 
-/// Returns the hands whose ID is in a receipt, and those that the player was dealt into although the receipts say that
-/// they were not playing. The summary of `verify` must count both kinds.
-fn hands_to_fetch<'a>(receipts: &'a Receipts, hands_without_receipt: Vec<PlayedHand<'a>>) -> BTreeSet<PlayedHand<'a>> {
-    let with_receipt = receipts.all().filter_map(|receipt| {
-        let table_and_number = (receipt.table, receipt.number);
-        Some((table_and_number, receipt.hand()?, &receipt.player))
-    });
-    let shown_as_not_playing = hands_without_receipt
-        .into_iter()
-        .filter(|(table_and_number, _, player)| receipts.was_shown_as_not_playing(player, *table_and_number));
-    with_receipt.chain(shown_as_not_playing).collect()
+/// Whether the error must end the run. With receipts, `NOT_ALLOWED` must not, because a player also gets that error for
+/// an unknown hand.
+fn applies_to_all_hands(args: &EvidenceArgs, error: &anyhow::Error) -> bool {
+    match error_reason(error).as_str() {
+        "NOT_AUTHENTICATED" => true,
+        "NOT_ALLOWED" | "FIELD_INVALID" | "LOG_NOT_SIGNED" => args.receipts.is_empty(),
+        _ => false,
+    }
 }
 
 fn save_evidence(path: &Path, response: &pb::GetEvidenceResponse) -> anyhow::Result<()> {
     let mode = if response.confidential { PRIVATE_MODE } else { DEFAULT_MODE };
     let pending = AtomicFile::with_contents(path, mode, response.evidence.as_bytes());
     pending.and_then(AtomicFile::publish).with_context(|| path.display().to_string())
-}
-
-/// Prints the counts, and the command that verifies the folder.
-async fn print_summary(args: &EvidenceArgs, source: &HandSource, counts: &Counts) {
-    let Counts { written, existing, postponed, failed } = *counts;
-    say!("Evidence: {written} written, {existing} already there, {} missing.", postponed + failed);
-    if postponed > 0 {
-        warn(&format!("run this command again later to retry {postponed} of the missing hands"));
-    }
-
-    let receipt_options: Vec<String> =
-        args.receipts.iter().map(|path| format!("--receipts {}", shell_quote(path))).collect();
-    let arguments = format!("{} {}", shell_quote(&args.out), receipt_options.join(" "));
-    // Ignore a timeout, because the message is only a hint.
-    let _ = timeout(FETCH_TIMEOUT, print_verify_hint(source, &arguments)).await;
-}
-
-/// Warns about each hand whose ID is not in any receipt. Returns the number of such hands, plus the number of partly
-/// written receipt lines.
-fn warn_about_unknown_hands(receipts: &Receipts) -> usize {
-    for (table, number) in receipts.hands_without_id() {
-        warn(&format!(
-            "no evidence for hand {number} of table {table}: it was not shown to your cutting program, so no receipt \
-             has its ID"
-        ));
-    }
-    if receipts.hands_without_id().next().is_some() {
-        warn(
-            "`razz-dealer hands --table TABLE_ID` lists the IDs of these hands. You did not cut them, so none can \
-             count as full",
-        );
-    }
-    receipts.hands_without_id().count() + receipts.torn_line_count()
-}
-
-/// Fetches the evidence of a hand, retrying while rate-limited. Fetching many hands soon hits a player's rate limit.
-async fn fetch_evidence(
-    args: &EvidenceArgs,
-    source: &mut HandSource,
-    request: &pb::GetEvidenceRequest,
-) -> anyhow::Result<pb::GetEvidenceResponse> {
-    loop {
-        let response = sign_or_wait_for_evidence(args, source, request).await;
-        if !has_error_reason(&response, "RATE_LIMITED") {
-            return response;
-        }
-        sleep(RETRY_DELAY).await;
-    }
 }

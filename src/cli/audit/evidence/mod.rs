@@ -1,33 +1,39 @@
-//! `razz-dealer evidence`: writes the evidence file of a hand.
+//! `razz-dealer evidence`: writes the evidence file of a hand, or a folder of them.
 
 mod folder;
+mod period;
+mod receipts;
 mod without_receipt;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context;
+use clap::ArgGroup;
 use tokio::time::sleep;
 use uuid::Uuid;
 
 use super::opening::OpeningArgs;
 use super::output::Output;
 use super::source::{HandSource, Location, SourceArgs, error_reason};
+use super::verify::read_receipts;
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::{held_database, log_keys, parse_hand, parse_player};
+use crate::cli::args::period::PeriodArgs;
+use crate::cli::args::{held_database, log_keys, parse_currency, parse_hand, parse_player, parse_table};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{DEFAULT_MODE, PRIVATE_MODE};
+use crate::cli::files::{self, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
-use crate::client::Status;
+use crate::client::{Call, Status};
 use crate::config::{DatabaseUrl, LogKeysConfig, WitnessConfig};
 use crate::dealer::DealerError;
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::evidence::Signer;
+use crate::ledger::TableId;
 use crate::os::shell_quote_if_needed;
 use crate::pb;
 use crate::store::{StoreError, sqlite};
 
-/// The timeout for fetching one hand or one page of hands when `--receipts` is used.
+/// The timeout for fetching one hand or one page of hands for a folder.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 /// The delay before a retry, after hitting the rate limit or requesting a hand that is not in the signed log yet.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
@@ -39,7 +45,10 @@ const MAX_RETRIES: u32 = 60;
 /// Options of `evidence`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(override_usage = "razz-dealer evidence [OPTIONS] --out <FILE> <HAND_ID>
-       razz-dealer evidence [OPTIONS] --out <FOLDER> --receipts <FILE>...")]
+       razz-dealer evidence [OPTIONS] --out <FOLDER> --receipts <FILE>...
+       razz-dealer evidence [OPTIONS] --out <FOLDER> <--day <DAY>|--from <TIME>|--until <TIME>>")]
+#[command(group = ArgGroup::new("period").args(["day", "from", "until"]).multiple(true)
+    .conflicts_with_all(["hand", "receipts"]))]
 #[command(after_help = "\
 An evidence file contains the hand's records, a proof that they are in the signed log, and proofs of the hidden cards
 that the viewer may see. Check it with `razz-dealer verify`. A file with hidden cards is readable only by its owner.
@@ -53,22 +62,40 @@ Exit codes: 0 the file was written, 1 the records or the log were changed, 2 wro
 hand is unknown or still open, or the log was never started, 3 the service or the database is unavailable, or the hand
 did not reach the log in time.
 
-With --receipts, the command writes one file for each hand, as the receipt's player sees it. It skips existing files,
-and reports each hand that it cannot fetch. It also searches all tables for the player's hands without a receipt,
-starting one day before the first receipt. It prints those hands, and lists them for `verify` in
-hands-without-receipts.txt.
-Exit codes: 0 no hand is missing, 1 a hand was refused or its receipt has no ID, 2 wrong usage, unusable files or an
-invalid token, 3 the missing hands are still open or unavailable, so run the command again later.")]
+With a period or --receipts, the command writes one file for each hand, and reports each hand that it cannot fetch. It
+skips existing files, so run it again to continue. A period selects the hands that began in it, in all currencies. With
+--open, each hand's opening is recorded.
+
+With --receipts, each file shows the hand as the receipt's player sees it. The command also searches all tables for the
+player's hands without a receipt, starting one day before the first receipt. It prints those hands, and lists them for
+`verify` in hands-without-receipts.txt.
+
+Exit codes for a folder: 0 no hand is missing, 1 a hand was refused or its receipt has no ID, 2 wrong usage, unusable
+files or an unsuitable token, 3 the missing hands are still open or unavailable, so run the command again later.")]
 pub(in crate::cli) struct EvidenceArgs {
     /// The ID of the hand.
-    #[arg(value_name = "HAND_ID", value_parser = parse_hand, required_unless_present = "receipts")]
+    #[arg(value_name = "HAND_ID", value_parser = parse_hand, required_unless_present_any = ["receipts", "period"])]
     hand: Option<Uuid>,
     /// Fetch the evidence of all hands in these receipt files, as written by `razz-dealer cut`, for example. --out must
     /// then be a folder.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     #[arg(conflicts_with_all = ["hand", "as_player", "open", "reason", "auditor", "quiet"])]
     receipts: Vec<PathBuf>,
-    /// The file to write, or `-` for standard output. An existing file is not overwritten.
+    #[command(flatten)]
+    times: PeriodArgs,
+    /// With a period, select only the hands that this player was dealt into.
+    #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player, requires = "period")]
+    #[arg(conflicts_with_all = ["as_player", "hand", "receipts"])]
+    player: Option<PlayerId>,
+    /// With a period, select only the hands of this table.
+    #[arg(long, value_name = "TABLE_ID", value_parser = parse_table, requires = "period")]
+    #[arg(conflicts_with_all = ["hand", "receipts"])]
+    table: Option<TableId>,
+    /// With a period, select only the hands in this currency. `--currency=` selects the default one.
+    #[arg(long, value_name = "CURRENCY", value_parser = parse_currency, requires = "period")]
+    #[arg(conflicts_with_all = ["hand", "receipts"])]
+    currency: Option<Currency>,
+    /// The file or folder to write, or `-` for standard output. An existing file is not overwritten.
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
     /// Include the hidden cards that this player may see. Requires the platform role. With a player's token, that
@@ -92,9 +119,9 @@ impl EvidenceArgs {
     }
 }
 
-/// Writes the evidence file, or a folder of them with `--receipts`, and returns the exit code.
+/// Writes the evidence file, or a folder of them, and returns the exit code.
 pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
-    let Some(hand) = args.hand else { return Box::pin(folder::run(args)).await };
+    let Some(hand) = args.hand else { return Box::pin(run_for_folder(args)).await };
     // Create the output file first. Opening a deck is recorded permanently, even if the file then cannot be written.
     let output = Output::open(&args.out, PRIVATE_MODE)?;
     let mut source =
@@ -107,6 +134,38 @@ pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
             Ok(FINDING)
         }
         written => written.map(|()| CLEAN),
+    }
+}
+
+async fn run_for_folder(args: &EvidenceArgs) -> anyhow::Result<u8> {
+    anyhow::ensure!(args.out != Path::new("-"), "with a period or --receipts, --out must be a folder");
+    let is_zone_shown = true;
+    let period = args.times.resolve(is_zone_shown)?;
+    let receipts = (!args.receipts.is_empty()).then(|| read_receipts(&args.receipts)).transpose()?;
+    files::create_folders(&args.out).with_context(|| format!("folder {}", args.out.display()))?;
+
+    let mut source =
+        args.source.open_with_log_keys(args.opening.database_mode(Mode::Read), |url| args.log_keys(url)).await?;
+    let write = async {
+        let selection = match &receipts {
+            Some(receipts) => receipts::select_hands(args, &source, receipts).await?,
+            None => period::select_hands(args, &source, &period).await?,
+        };
+        folder::write_folder(args, &mut source, &selection).await
+    };
+    let code = Box::pin(write).await;
+    source.close().await;
+    code
+}
+
+/// Makes a call, and repeats it while it is rate-limited. Fetching many hands soon reaches a player's limit.
+async fn call_within_rate_limit<C: Call>(source: &HandSource, request: C) -> anyhow::Result<C::Response> {
+    loop {
+        let response = source.call(request.clone()).await;
+        if !has_error_reason(&response, "RATE_LIMITED") {
+            return response;
+        }
+        sleep(RETRY_DELAY).await;
     }
 }
 
@@ -156,7 +215,7 @@ async fn sign_or_wait_for_evidence(
     source: &mut HandSource,
     request: &pb::GetEvidenceRequest,
 ) -> anyhow::Result<pb::GetEvidenceResponse> {
-    let mut response = source.call(request.clone()).await;
+    let mut response = call_within_rate_limit(source, request.clone()).await;
     let needs_newer_checkpoint = is_not_logged(&response);
     if !needs_newer_checkpoint {
         return explain_log_never_signed(source, response);
@@ -206,7 +265,7 @@ async fn retry_until_logged(
             warn("waiting for a dealer to sign the log");
         }
         sleep(RETRY_DELAY).await;
-        response = source.call(request.clone()).await;
+        response = call_within_rate_limit(source, request.clone()).await;
     }
     response
 }

@@ -4,8 +4,9 @@ use anyhow::Context;
 
 use super::finality::{check_finality, page_check};
 use super::scope::SCAN_TIMEOUT;
+use crate::cli::args::period::ZoneArgs;
 use crate::cli::args::times::{Time, now_in};
-use crate::cli::office::options::{CurrencyArgs, ListArgs, ZoneArgs};
+use crate::cli::office::options::{CurrencyArgs, ListArgs};
 use crate::cli::office::printer::ListLayout;
 use crate::cli::office::service::ServiceArgs;
 use crate::lists::books;
@@ -29,7 +30,7 @@ pub(in crate::cli) struct BalancesArgs {
 
 pub(super) async fn report_balances(args: &BalancesArgs) -> anyhow::Result<u8> {
     let format = args.list.format();
-    let zone = args.zone.resolve(format);
+    let zone = args.zone.resolve(format.shows_zone());
     let at = args.at.resolve(&now_in(zone.clone())?).context("--at")?;
 
     let service = args.service.connect_with_timeout(SCAN_TIMEOUT).await?;

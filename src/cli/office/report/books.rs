@@ -100,6 +100,8 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         .with_total("closing_uncollected_rake", "  in uncollected rake", closing.uncollected_rake)
         .with_total("closing_in_house_wallet", "  in the wallet of the house", closing.in_house_wallet)
         .with_total("rake", "Rake in the period", total.rake)
+        .with_total("bonuses", "Bonuses from the house", total.bonuses)
+        .with_total("refunds", "Refunds from the house", total.refunds)
         .with_total(
             "owed_to_players",
             "Owed to players at the end",
@@ -126,7 +128,7 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
 
     let total = report.total.unwrap_or_default();
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
-    if opening.total == 0 && total.deposits == 0 {
+    if opening.total == 0 && [total.deposits, total.bonuses, total.refunds] == [0; 3] {
         let hint =
             "this player had no chips in the period: check the spelling of the ID (case matters), and --currency";
         explain_empty_result(&service, Some(scope.currency.name()), &[player.to_string()], Some(hint)).await;
@@ -143,6 +145,8 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
         .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
         .with_total("deposits", "plus deposits", total.deposits)
         .with_total("withdrawals", "less withdrawals and seizures", total.withdrawals)
+        .with_total("bonuses", "plus bonuses", total.bonuses)
+        .with_total("refunds", "plus refunds", total.refunds)
         .with_total("result", "plus the result of hands", total.result)
         .with_total("closing_total", "Closing chips", closing.total)
         .with_total("closing_in_wallets", "  in the wallet", closing.in_wallets)

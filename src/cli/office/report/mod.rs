@@ -84,7 +84,7 @@ are its parts.
 Figures are provisional until 5 minutes after their period ends, while the report is incomplete, and while a standby
 database is behind.")]
     Books(books::BooksArgs),
-    /// Show a player's opening chips, deposits, withdrawals, result and closing chips.
+    /// Show a player's opening chips, payments, result and closing chips.
     Statement(books::StatementArgs),
     /// List every player's chips at a past time. They add up to what the books owe the players.
     Balances(balances::BalancesArgs),

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use crate::cli::args::period::PeriodArgs;
 use crate::cli::args::times::Period;
-use crate::cli::office::options::{CurrencyArgs, ListArgs, PeriodArgs};
+use crate::cli::office::options::{CurrencyArgs, ListArgs};
 use crate::cli::office::printer::ListLayout;
 use crate::cli::office::service::ServiceArgs;
 use crate::pb;
@@ -25,7 +26,7 @@ pub(in crate::cli) struct ScopeArgs {
 
 impl ScopeArgs {
     pub(super) fn period(&self) -> anyhow::Result<Period> {
-        self.period.resolve(self.list.format())
+        self.period.resolve(self.list.format().shows_zone())
     }
 
     /// Builds the `ListLayout` of a report, and warns if the report is incomplete.

@@ -11,6 +11,7 @@ use crate::console::html::last_actions::LastActions;
 use crate::console::html::{format, rules};
 use crate::console::http::PageResult;
 use crate::console::layout;
+use crate::console::pages::staff;
 use crate::pb;
 
 pub async fn page(page: &PageContext, id: &str) -> PageResult {
@@ -38,6 +39,10 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
             }
         }
         div id="title" { (regions.title) }
+        // No stream reports the end of a lapse, so players would keep seeing a stale notice.
+        @if page.player().is_empty() && page.caller.lease_status() == pb::LeaseStatus::Lapsed {
+            (staff::lapse_notice(page))
+        }
         div.stage {
             div.play {
                 (rules::how_to_play())

@@ -125,6 +125,9 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         } @else if let Some(level) = paused_level(table) {
             p.notice.warn role="status" {
                 "The tournament is paused. Open hands play on. "
+                @if page.caller.lease_renew_time.is_some() {
+                    "Its clock also stands while the platform is down, and then continues by itself. "
+                }
                 @if let Some(left) = level.time_left {
                     "The level clock stands at " (felt::format_clock(left.seconds)) ". "
                 }

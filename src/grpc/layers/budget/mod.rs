@@ -55,8 +55,8 @@ pub(in crate::grpc) struct BudgetService<S> {
 impl<S> BudgetService<S> {
     /// Counts the call against its caller's limits.
     fn count_call<B>(&self, request: &Request<B>, peer: &Peer, kind: Kind) -> Result<Option<CallGuard>, LimitExceeded> {
-        // Health checks are exempt from the limits.
-        if kind.is_health() {
+        // Health checks and renewals of the lease are exempt from the limits.
+        if kind.is_health() || kind == Kind::Renewal {
             return Ok(None);
         }
 

@@ -12,7 +12,7 @@ pub use slice::{Selection, Slice};
 use super::error::StoreError;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
-use crate::ledger::{HandId, Seq, TableId, WalletKey};
+use crate::ledger::{HandId, Purpose, Seq, TableId, WalletKey};
 
 /// The position in the log up to which the reports are complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -215,6 +215,8 @@ pub struct WalletSum {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Counterpart {
     Outside,
+    /// The other side of a payment from the house.
+    OtherWallet(Purpose),
     Seat,
     UncollectedRake,
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Books, Counterpart, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums, TransferSum, WalletSum};
 use crate::engine::Micros;
 use crate::evidence::{Head, TreeHash};
-use crate::ledger::{HandId, Seq, TableId};
+use crate::ledger::{HandId, Purpose, Seq, TableId};
 use crate::store::interface::error::StoreError;
 
 pub const CURSOR: &str = "SELECT version, generation, size, root, unreadable FROM report_cursor";
@@ -25,7 +25,7 @@ pub const SEATS: &str = "SELECT n, at, table_id, table_seq, kind, chips FROM rep
 type CursorColumns = (i64, i64, i64, Vec<u8>, i64);
 type HandColumns = (i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
-type TransferSumColumns = (Option<i64>, Option<bool>, bool, i64, i64);
+type TransferSumColumns = (Option<i64>, Option<bool>, Option<i64>, bool, i64, i64);
 type WalletSumColumns = (String, i64, i64, i64, i64);
 
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
@@ -91,9 +91,9 @@ pub fn decode_books(rows: Vec<(String, String, i64, i64)>) -> BTreeMap<String, B
     by_currency
 }
 
-pub fn decode_transfer_sum((start, is_seat, is_house, high, low): TransferSumColumns) -> TransferSum {
+pub fn decode_transfer_sum((start, is_seat, purpose, is_house, high, low): TransferSumColumns) -> TransferSum {
     let counterpart = match is_seat {
-        None => Counterpart::Outside,
+        None => purpose.and_then(Purpose::from_code).map_or(Counterpart::Outside, Counterpart::OtherWallet),
         Some(true) => Counterpart::Seat,
         Some(false) => Counterpart::UncollectedRake,
     };

@@ -30,6 +30,9 @@ const SHARE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often a statement of a share checks whether a reader has become free for it, while logins fail.
 const SHARE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
+const ALL_IN_USE: &str =
+    "timed out waiting for a free connection: all are in use, so look for locks or slow statements";
+
 /// A query with bound parameters, whose rows are decoded as `T`.
 pub(crate) type TypedQuery<T> = QueryAs<'static, Postgres, T, PgArguments>;
 
@@ -63,6 +66,9 @@ fn decode_rows<T: DecodeRow>(rows: Result<Vec<PgRow>, Failure>) -> Result<Vec<T>
 pub(crate) struct Pool {
     pub servers: Arc<Servers>,
     permits: Arc<Semaphore>,
+    /// Callers queue here before they ask for a permit. It admits no more of them than there are permits, so a handle
+    /// with a queue of its own gets the next free connection.
+    queue: Arc<Semaphore>,
     /// The extra concurrency limits set by `Pool::new_limited_handle`. Empty for the main pool.
     limits: Vec<Arc<Semaphore>>,
 }
@@ -71,14 +77,20 @@ pub(crate) struct Pool {
 /// `return_connection`.
 pub(crate) struct PooledConnection {
     pub reader: Reader,
-    _permit: OwnedSemaphorePermit,
+    /// The permit, and the place in the queue.
+    _permits: [OwnedSemaphorePermit; 2],
     _share: Option<ShareUse>,
 }
 
 impl Pool {
     pub fn new(servers: Arc<Servers>) -> Pool {
-        let permits = Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize));
-        Pool { servers, permits, limits: Vec::new() }
+        let [permits, queue] = [(); 2].map(|()| Arc::new(Semaphore::new(servers.settings.connections.max(1) as usize)));
+        Pool { servers, permits, queue, limits: Vec::new() }
+    }
+
+    /// Creates a handle that runs one statement at a time, ahead of all those that wait for a connection.
+    pub fn new_priority_handle(&self) -> Pool {
+        Pool { queue: Arc::new(Semaphore::new(1)), ..self.clone() }
     }
 
     /// Creates a share of this pool, which is a handle to the same connections with extra concurrency limits. Each
@@ -302,11 +314,14 @@ impl Pool {
         }
         let share = is_share.then(|| readers.count_share_use());
 
-        while let Ok(permit) = timeout(deadline.remaining(), Arc::clone(&self.permits).acquire_owned()).await {
+        let acquire = |semaphore: &Arc<Semaphore>| timeout(deadline.remaining(), Arc::clone(semaphore).acquire_owned());
+        // The queue is never closed.
+        let Ok(Ok(place)) = acquire(&self.queue).await else { return Err(servers.connect_timeout_error(ALL_IN_USE)) };
+        while let Ok(permit) = acquire(&self.permits).await {
             let permit = permit.map_err(|_| unreachable_failure("the store is closed"))?;
             servers.require_primary(deadline).await?;
             if let Some(reader) = self.take_idle(pings).await {
-                return Ok(PooledConnection { reader, _permit: permit, _share: share });
+                return Ok(PooledConnection { reader, _permits: [permit, place], _share: share });
             }
 
             // While logins fail, callers share the open connections. `trials` finds out when logins work again.
@@ -316,16 +331,18 @@ impl Pool {
             }
             match Box::pin(servers.connect(Workload::Reads, deadline)).await {
                 Ok(session) => {
-                    return Ok(PooledConnection { reader: readers.register(session), _permit: permit, _share: share });
+                    return Ok(PooledConnection {
+                        reader: readers.register(session),
+                        _permits: [permit, place],
+                        _share: share,
+                    });
                 }
                 Err(failure) if readers.count() == 0 || deadline.has_passed() => return Err(failure),
                 Err(_) => {}
             }
         }
 
-        Err(servers.connect_timeout_error(
-            "timed out waiting for a free connection: all are in use, so look for locks or slow statements",
-        ))
+        Err(servers.connect_timeout_error(ALL_IN_USE))
     }
 
     /// Takes an idle reader that is fit for use, and closes the unfit ones that it finds. It stops at a silent one, to

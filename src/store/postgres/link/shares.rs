@@ -16,6 +16,8 @@ pub(crate) struct PoolShares {
     /// The part of the pool that the signed log may use.
     pub log: Arc<Pool>,
     pub webhooks: Arc<Pool>,
+    /// The handle with which a renewal of the platform's lease gets the next free connection.
+    pub lease: Pool,
 }
 
 impl PoolShares {
@@ -24,6 +26,7 @@ impl PoolShares {
         let limit = |eighths: usize| Arc::new(Semaphore::new((connections * eighths / 8).max(1)));
         let all = limit(6);
         let share = |eighths| pool.new_limited_handle(vec![limit(eighths), Arc::clone(&all)]);
-        PoolShares { lists: share(3), reports: share(2), log: share(2), webhooks: share(1) }
+        let lease = pool.new_priority_handle();
+        PoolShares { lists: share(3), reports: share(2), log: share(2), webhooks: share(1), lease }
     }
 }

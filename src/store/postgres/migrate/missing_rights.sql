@@ -3,11 +3,11 @@
 WITH on_tables (privilege, names) AS (VALUES
     ('SELECT', '_sqlx_migrations tables table_records hand_records hands hand_players wallets wallet_records deck_keys '
         'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake '
-        'staff_records pending_suspensions tournament_clocks stamps'),
+        'staff_records pending_suspensions tournament_clocks stamps platform_lease'),
     ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake pending_suspensions tournament_clocks '
-        'stamps'),
+        'stamps platform_lease'),
     ('DELETE', 'pending_suspensions stamps'),
-    ('UPDATE', 'webhooks tournament_clocks')
+    ('UPDATE', 'webhooks tournament_clocks platform_lease')
 ), on_columns (privilege, relation, names) AS (VALUES
     ('INSERT', 'tables', 'id seq hash small_bet seat_count closed currency frees_seats guests'),
     ('UPDATE', 'tables', 'seq hash small_bet seat_count closed deal_after leaving hands hand hand_open wake_after '
@@ -16,7 +16,7 @@ WITH on_tables (privilege, names) AS (VALUES
     ('INSERT', 'hand_records', 'hand seq hash bytes'),
     ('INSERT', 'hands', 'hand table_id number key_id sealed'),
     ('INSERT', 'hand_players', 'hand seat player put_in won rake ended'),
-    ('INSERT', 'wallet_records', 'player seq actor request_id amount table_id table_seq seat hash bytes'),
+    ('INSERT', 'wallet_records', 'player seq actor request_id amount table_id table_seq seat hash bytes purpose'),
     ('INSERT', 'staff_records', 'number kind subject reason caller request_id request_hash case_id case_kind'),
     ('UPDATE', 'tlog_head', 'size root checkpoint'),
     ('UPDATE', 'report_cursor', 'size root unreadable'),

@@ -76,6 +76,7 @@ row! {
         table_id: Option<Uuid>,
         table_seq: Option<i32>,
         seat: Option<i16>,
+        purpose: Option<i16>,
     }
 }
 
@@ -111,8 +112,11 @@ impl TransferRow {
         let invalid = |what: &str| Err(StoreError::Corrupt(format!("transfer {} has {what}", self.seq)));
         let gains = self.amount > 0;
         let kind = match (self.table_id, self.table_seq, self.seat) {
-            (None, None, None) if gains => TransferKind::Deposit,
-            (None, None, None) => TransferKind::Withdrawal,
+            (None, None, None) => match TransferKind::from_payment_row(self.amount, self.purpose.map(i64::from)) {
+                Some(kind) => kind,
+                None => return invalid("an unknown purpose"),
+            },
+            (Some(_), Some(_), Some(_)) if self.purpose.is_some() => return invalid("both a table and a purpose"),
             (Some(table), Some(seq), Some(seat)) => {
                 let table = TableId(table.into_bytes());
                 let seq = Seq(from_i32(seq)?);

@@ -4,7 +4,7 @@ SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips %
 FROM (
     SELECT split_part(player, ' ', 2) AS currency, CASE WHEN amount > 0 THEN 'deposits' ELSE 'withdrawals' END AS name,
         abs(amount) AS chips
-    FROM wallet_records WHERE table_id IS NULL
+    FROM wallet_records WHERE table_id IS NULL AND purpose IS NULL
     UNION ALL
     SELECT split_part(player, ' ', 2), CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' ELSE 'wallets' END,
         balance

@@ -17,6 +17,7 @@ const EXPECTED: &[(&str, &[&str])] = &[
     ("hand_players", &[BY_MONTH]),
     ("hand_records", &[BY_MONTH, RECORD_SIZE, HASH_SIZE]),
     ("hands", &[BY_MONTH, "(octet_length(key_id) <= 64)", "(octet_length(sealed) <= 4096)"]),
+    ("platform_lease", &["(only_row = 1)"]),
     ("report_cursor", &["(only_row = 1)"]),
     (
         "staff_records",

@@ -15,6 +15,7 @@ pub(super) const TABLES: &[(&str, &str)] = &[
     ("hand_records", "hand uuid, stored_at timestamptz, seq integer, hash bytea, bytes bytea"),
     ("hands", "hand uuid, table_id uuid, number integer, key_id bytea, sealed bytea"),
     ("pending_suspensions", "id text, player text"),
+    ("platform_lease", "only_row bigint, renewed_at bigint?, unbroken_since bigint?"),
     ("report_cursor", "version bigint, generation bigint, size bigint, root bytea, unreadable bigint, only_row bigint"),
     (
         "report_hands",
@@ -62,7 +63,7 @@ pub(super) const TABLES: &[(&str, &str)] = &[
     (
         "wallet_records",
         "player text, stored_at timestamptz, amount bigint, seq integer, seat smallint?, table_id uuid?, \
-         table_seq integer?, actor text, request_id text, hash bytea, bytes bytea",
+         table_seq integer?, actor text, request_id text, hash bytea, bytes bytea, purpose smallint?",
     ),
     ("wallets", "player text, seq integer, hash bytea, balance bigint"),
     (
@@ -79,6 +80,7 @@ pub(super) const KEYS: &[Key] = &[
     primary("hand_records", "hand, seq"),
     primary("hands", "hand"),
     primary("pending_suspensions", "id"),
+    primary("platform_lease", "only_row"),
     primary("report_cursor", "only_row"),
     primary("report_hands", "n"),
     primary("report_rake", "currency, kind, is_day, start, name"),

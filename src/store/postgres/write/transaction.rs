@@ -63,6 +63,13 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
                 write_table_change(&mut transaction, epoch, change, prepared, &mut needed_row).await?
             }
             Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
+            Commit::HousePayment(sides) => {
+                let [house, player] = &**sides;
+                write_transfer(&mut transaction, epoch, house, prepared).await? && {
+                    needed_row = Subject::Wallet(player.transfer.wallet());
+                    write_transfer(&mut transaction, epoch, player, prepared).await?
+                }
+            }
             Commit::Deal(deal) => write_deal_and_end(&mut transaction, epoch, deal, prepared).await?,
             Commit::Act(_) => {
                 !statements::write_actions(&mut transaction, database, &[(epoch, commit)], prepared).await?.is_empty()
@@ -223,4 +230,5 @@ pub(in crate::store::postgres) fn insert_transfer_query(epoch: Epoch, new_transf
         .bind(seat)
         .bind(&new_transfer.record.hash.0[..])
         .bind(&new_transfer.record.bytes[..])
+        .bind(kind.purpose().map(|purpose| purpose as i16))
 }

@@ -6,7 +6,7 @@ WITH payments AS MATERIALIZED (
         sum(amount % 1000000000) FILTER (WHERE amount > 0) AS deposits_low,
         sum(-amount / 1000000000) FILTER (WHERE amount < 0) AS withdrawals_high,
         sum(-amount % 1000000000) FILTER (WHERE amount < 0) AS withdrawals_low
-    FROM wallet_records WHERE table_id IS NULL AND ($1 IS NULL OR currency = $1)
+    FROM wallet_records WHERE table_id IS NULL AND {purpose} IS NULL AND ($1 IS NULL OR currency = $1)
     GROUP BY player
 )
 SELECT currency, 'deposits', coalesce(sum(deposits_high), 0), coalesce(sum(deposits_low), 0)

@@ -145,7 +145,8 @@ impl ReportStore for SqliteStore {
 
     async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError> {
         let wallets = if query.wallet.is_some() { "player = $2" } else { currency_condition(&query.currency) };
-        let sums = query_as(AssertSqlSafe(format!(include_str!("transfer_sums.sql"), wallets = wallets)))
+        let sql = format!(include_str!("transfer_sums.sql"), wallets = wallets, purpose = self.purpose_sql().await?);
+        let sums = query_as(AssertSqlSafe(sql))
             .bind(query.currency.to_string())
             .bind(query.wallet.as_ref().map(|key| key.as_str().to_owned()))
             .bind(query.period.start.0)
@@ -165,7 +166,8 @@ impl ReportStore for SqliteStore {
     }
 
     async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
-        let query = query_as(include_str!("books.sql")).bind(currencies.single_currency().map(Currency::as_str));
+        let sql = format!(include_str!("books.sql"), purpose = self.purpose_sql().await?);
+        let query = query_as(AssertSqlSafe(sql)).bind(currencies.single_currency().map(Currency::as_str));
         Ok(rows::decode_books(self.run_slow_read(query).await?))
     }
 }

@@ -10,12 +10,12 @@ WITH earlier AS MATERIALIZED (
     FROM wallet_records
     WHERE stored_at < $3 AND player <> rtrim('house ' || $1) AND {wallets}
 )
-SELECT CASE WHEN stored_at >= $3 THEN stored_at - stored_at % $5 END, seat > 0, player = rtrim('house ' || $1),
-    sum(amount / 1000000000), sum(amount % 1000000000)
+SELECT CASE WHEN stored_at >= $3 THEN stored_at - stored_at % $5 END, seat > 0, {purpose},
+    player = rtrim('house ' || $1), sum(amount / 1000000000), sum(amount % 1000000000)
 FROM wallet_records
 WHERE (stored_at >= $3 OR player = rtrim('house ' || $1)) AND stored_at < $4 AND {wallets}
-GROUP BY 1, 2, 3, amount > 0
+GROUP BY 1, 2, 3, 4, amount > 0
 UNION ALL
-SELECT NULL, NULL, false, coalesce(payments_high, 0), coalesce(payments_low, 0) FROM earlier
+SELECT NULL, NULL, NULL, false, coalesce(payments_high, 0), coalesce(payments_low, 0) FROM earlier
 UNION ALL
-SELECT NULL, true, false, coalesce(seats_high, 0), coalesce(seats_low, 0) FROM earlier
+SELECT NULL, true, NULL, false, coalesce(seats_high, 0), coalesce(seats_low, 0) FROM earlier

@@ -30,6 +30,8 @@ const SELECT_KEYS: &str = include_str!("keys.sql");
 /// effect on a connection that only reads.
 const CHECK_INTEGRITY: &str = "PRAGMA ignore_check_constraints = ON; PRAGMA integrity_check(20)";
 
+const FIRST_SCHEMA_WITH_PURPOSE: i64 = 26;
+
 /// The expected schema of each version that this process has needed.
 static EXPECTED: Mutex<BTreeMap<i64, Arc<Catalog>>> = Mutex::const_new(BTreeMap::new());
 
@@ -202,6 +204,11 @@ impl SqliteStore {
                 return Ok((expected, Catalog::from_rows(objects, keys, partial)));
             }
         }
+    }
+
+    /// Returns the SQL for the column `purpose` of `wallet_records`. A reader does not migrate an older file.
+    pub(super) async fn purpose_sql(&self) -> Result<&'static str, StoreError> {
+        Ok(if self.read_schema_version().await? < FIRST_SCHEMA_WITH_PURPOSE { "NULL" } else { "purpose" })
     }
 
     async fn read_schema_version(&self) -> Result<i64, StoreError> {

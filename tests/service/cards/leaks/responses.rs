@@ -180,6 +180,7 @@ fn mask_hand(hand: &mut pb::Hand, viewer: &str) {
             let down = player.cards.iter_mut().enumerate().filter(|(place, _)| DOWN_CARDS.contains(place));
             down.for_each(|(_, card)| "??".clone_into(card));
             player.best_hand.clear();
+            player.low_rank = 0;
             player.low_cards.clear();
         }
     }

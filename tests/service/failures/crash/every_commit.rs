@@ -16,7 +16,7 @@ use support::faults::Fault;
 use support::records::{RecordEffect, read_table_and_hands, read_wallet};
 use support::six_max::{Request, SixMaxTable, decode_view, player_id};
 use support::test_dealer::HOUR_MS;
-use support::wallet_of;
+use support::{requests, wallet_key, wallet_of};
 use tokio::runtime::Runtime;
 
 use super::instance::{Instance, Storage};
@@ -154,6 +154,32 @@ async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMax
     FinalState { stacks, awards: view.awards, at_table, balances, requests }
 }
 
+fn crash_in_payment_from_house(storage: &Storage, fault: Fault) {
+    let read_balances = |instance: &Instance| {
+        let keys = [wallet_key("house"), wallet_key(&requests::player(1))];
+        keys.map(|key| instance.runtime.block_on(instance.store.wallet(&key)).expect("a wallet").1.balance)
+    };
+    let bonus = requests::bonus(1, 7);
+    let mut instance = Instance::start(storage, decks(), fault, 2);
+    instance.runtime.block_on(instance.client.wallets.deposit(requests::deposit_for_house(7))).expect("funds");
+    let before = read_balances(&instance);
+    let after = [before[0] - 7, before[1] + 7];
+
+    instance.runtime.block_on(async {
+        tokio::select! {
+            response = instance.client.wallets.pay_from_house(bonus.clone()) => panic!("no fault: {response:?}"),
+            () = instance.store.wait_for_fault() => {}
+        }
+    });
+    instance.crash();
+
+    let mut instance = Instance::start(storage, decks(), fault, 0);
+    assert_eq!(read_balances(&instance), if fault == Fault::HangAfter { after } else { before });
+    instance.runtime.block_on(instance.client.wallets.pay_from_house(bonus)).expect("a retry");
+    assert_eq!(read_balances(&instance), after);
+    instance.crash();
+}
+
 fn crash_at_every_commit(storage: &Storage) {
     let undisturbed = run_scenario(storage, 0, Fault::HangBefore, 0);
     println!("{undisturbed:?}");
@@ -166,6 +192,10 @@ fn crash_at_every_commit(storage: &Storage) {
             number += 1;
             assert_eq!(run_scenario(storage, number, fault, nth), undisturbed, "{fault:?} at {nth}");
         }
+    }
+
+    for fault in [Fault::HangBefore, Fault::HangAfter] {
+        crash_in_payment_from_house(storage, fault);
     }
 
     let instance = Instance::start(storage, decks(), Fault::HangBefore, 0);

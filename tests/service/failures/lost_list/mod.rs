@@ -42,6 +42,18 @@ async fn copy(db: &TestDb) -> TestDb {
     }
 }
 
+fn parse_house_payment(line: &Value) -> pb::PayFromHouseRequest {
+    let text = |name: &str| line[name].as_str().unwrap_or_default().to_owned();
+    pb::PayFromHouseRequest {
+        player_id: text("playerId"),
+        amount: line["amount"].as_i64().expect("an amount"),
+        request_id: text("requestId"),
+        r#type: pb::TransferType::from_str_name(&text("type")).expect("a type").into(),
+        currency: text("currency"),
+        reference: text("reference"),
+    }
+}
+
 /// Sends the request of a line of the list.
 async fn send(server: &mut TestServer, line: &Value) -> Result<(), Status> {
     macro_rules! call {
@@ -62,6 +74,7 @@ async fn send(server: &mut TestServer, line: &Value) -> Result<(), Status> {
             wallets.withdraw,
             WithdrawRequest { player_id: "playerId", currency: "currency", amount: "amount", reference: "reference" }
         ),
+        "PayFromHouse" => server.client.wallets.pay_from_house(parse_house_payment(line)).await.map(drop),
         "SeizeChips" => call!(
             staff.seize_chips,
             SeizeChipsRequest {

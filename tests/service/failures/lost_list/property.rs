@@ -21,7 +21,7 @@ const SEEDS: u64 = 3;
 const REQUESTS_BEFORE_BACKUP: usize = 15;
 const REQUESTS_AFTER_BACKUP: usize = 90;
 /// The number of different calls that a list can have.
-const LISTED_CALLS: usize = 10;
+const LISTED_CALLS: usize = 11;
 
 fn random_request(dice: &mut Dice) -> Value {
     let player = dice.pick(&PLAYERS);
@@ -30,7 +30,7 @@ fn random_request(dice: &mut Dice) -> Value {
     let case = dice.pick(&["fraud", "review"]);
     let reference = dice.pick(&["", TEXT, "seizure"]);
 
-    let mut request = match dice.below(20) {
+    let mut request = match dice.below(23) {
         call @ 0..=6 => json!({
             "call": if call < 3 { "Deposit" } else { "Withdraw" },
             "playerId": player, "currency": currency, "amount": amount, "reference": reference
@@ -47,6 +47,11 @@ fn random_request(dice: &mut Dice) -> Value {
         15 => json!({"call": dice.pick(&["RevokeTokens", "RestoreTokens"]), "name": "till-3", "reason": TEXT}),
         16 => json!({"call": dice.pick(&["PauseTournament", "ResumeTournament"]), "tableId": CUP, "reason": TEXT}),
         17 => json!({"call": "LeaveSeat", "tableId": TABLE, "playerId": player}),
+        18 => json!({"call": "Deposit", "playerId": "house", "currency": currency, "amount": 2 * amount}),
+        19 | 20 => json!({
+            "call": "PayFromHouse", "playerId": player, "currency": currency, "amount": amount, "reference": reference,
+            "type": dice.pick(&["TRANSFER_TYPE_BONUS", "TRANSFER_TYPE_REFUND"])
+        }),
         _ => json!({"call": "TakeSeat", "tableId": TABLE, "playerId": player, "amount": 200 + amount}),
     };
 
@@ -113,7 +118,9 @@ fn group(lines: &[Value]) -> BTreeMap<String, Vec<&Value>> {
         if line["amount"].is_number() {
             groups.entry(format!("{} {}", line["playerId"], line["currency"])).or_default().push(line);
         }
-        if line["call"] != "Deposit" && line["call"] != "Withdraw" {
+        if line["call"] == "PayFromHouse" {
+            groups.entry(format!(r#""house" {}"#, line["currency"])).or_default().push(line);
+        } else if line["call"] != "Deposit" && line["call"] != "Withdraw" {
             groups.entry("staff".to_owned()).or_default().push(line);
         }
     }
@@ -134,6 +141,8 @@ async fn list_has_exactly_the_lost_requests_in_a_workable_order(db: &TestDb) {
         reuse_numbers(&restored).await;
 
         let (lines, notes) = list(&old, &restored, DEFAULT_CURRENCY);
+        let (without_play, _) = list(&old, &restored, &[DEFAULT_CURRENCY, &["--omit-payments", "play"]].concat());
+        assert!(without_play.iter().eq(lines.iter().filter(|line| line["currency"] != "play")), "seed {seed}");
         send_all(start_server(&restored).await, &lines).await;
         let (still_lost, _) = list(&old, &restored, DEFAULT_CURRENCY);
 

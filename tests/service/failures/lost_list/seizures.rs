@@ -109,7 +109,7 @@ async fn seizures_in_contradictory_orders_fail_the_list() {
 
     let output = run_list(&old.url(), &restored.url(), NO_DEPARTURES);
 
-    assert_refused(&output, "in one order in the staff records, and in another in a wallet");
+    assert_refused(&output, "in one order in a wallet, and in another elsewhere");
 }
 
 /// Only the suspension that opened an unnamed case is listed without an ID, because it opens the same case again.

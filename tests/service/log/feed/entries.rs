@@ -35,14 +35,18 @@ fn table_changes(entries: &[pb::LogEntry]) -> Vec<&pb::TableChange> {
     kinds.filter_map(|kind| if let Kind::TableChange(change) = kind { Some(change) } else { None }).collect()
 }
 
-/// Removes the descriptions of the winning hands from a hand's result.
-fn without_cards(result: &str) -> String {
-    let word_of_result = |word: &&str| {
-        let word = word.trim_end_matches([':', ',', '.']).to_lowercase();
-        ["main", "side", "pot", "seat", "wins"].contains(&word.as_str()) || word.parse::<u32>().is_ok()
-    };
-    let words = result.split(' ').filter(word_of_result).map(|word| word.trim_end_matches([',', '.']));
-    words.collect::<Vec<_>>().join(" ")
+async fn assert_has_only_shown_lows(client: &mut Client, summary: &pb::HandSummary) {
+    let hand = client.dealer.get_hand(ask::get_hand(&summary.hand_id, "")).await.expect("a hand").into_inner().hand;
+    let hand = hand.expect("a hand");
+
+    for (listed, player) in summary.players.iter().zip(&hand.players) {
+        let is_shown = hand.status() == pb::HandStatus::Settled && player.status() == pb::HandPlayerStatus::Shown;
+        let expected = if is_shown { (player.best_hand.as_str(), player.low_rank) } else { ("", 0) };
+        assert_eq!((listed.best_hand.as_str(), listed.low_rank), expected);
+        assert_eq!(listed.low_rank > 0, !listed.best_hand.is_empty());
+    }
+    let best = summary.players.iter().filter(|it| it.low_rank > 0).min_by_key(|it| it.low_rank);
+    assert!(best.is_none_or(|best| best.won > 0), "{summary:?}");
 }
 
 /// Asserts that the hands, transfers and table changes in `entries` match what `ListHands`, `ListTransfers` and
@@ -68,13 +72,10 @@ async fn assert_equals_lists(mut client: Client, entries: &[pb::LogEntry]) {
     // The sorts are stable, so each stream's entries stay in feed order.
     listed.sort_by_key(|hand| (hand.table_id.clone(), hand.hand_number));
     hands.sort_by_key(|hand| hand.table_id.clone());
-    for hand in hands.iter_mut().filter(|hand| hand.status() == pb::HandStatus::Settled) {
-        hand.result = hand.result.replace([',', '.'], "");
-    }
-    for hand in listed.iter_mut().filter(|hand| hand.status() == pb::HandStatus::Settled) {
-        hand.result = without_cards(&hand.result);
-    }
     assert_eq!(hands, listed);
+    for summary in &hands {
+        assert_has_only_shown_lows(&mut client, summary).await;
+    }
 
     transfers.sort_by_key(|transfer| transfer.player_id.clone());
     let mut listed = Vec::new();

@@ -16,7 +16,7 @@ use support::test_dealer::sealing_key;
 use super::{edit_hand_record, edit_table_record, edit_wallet_record, hand_rows, last, table_rows, wallet_rows};
 use crate::clock::room::{ONE_DEALER, Room, TABLE, TWO_PLAYERS, chips, player, settings};
 use crate::forged::Forgery;
-use crate::forged::history::void;
+use crate::forged::history::{pay_from_house, void};
 use crate::memory::{AuditedLog, Data};
 
 /// One step of a script. A step that names no player applies to p1.
@@ -34,6 +34,8 @@ pub enum Step {
     OpenTournament,
     Deposit(i64),
     Withdraw(i64),
+    /// Pays a bonus of this many chips from the house.
+    Bonus(i64),
     /// Seizes this many chips in the shared case.
     Seize(i64),
     /// Takes a seat with this many chips.
@@ -166,6 +168,7 @@ async fn run_dealer(room: &mut Room, step: Step) {
         Step::OpenTournament => room.open_table(SECOND_TABLE, tournament_settings(), 2).await,
         Step::Deposit(units) => _ = room.dealer(0).deposit(wallet, chips(units), &context).await.expect("paid"),
         Step::Withdraw(units) => _ = room.dealer(0).withdraw(wallet, chips(units), &context).await.expect("paid"),
+        Step::Bonus(units) => pay_from_house(room, 1, units).await,
         Step::Sit(units) => room.change(TableCommand::TakeSeat { seat: None, player, chips: chips(units) }).await,
         Step::AddChip => {
             room.dealer(0).deposit(wallet, chips(1), &context).await.expect("paid");

@@ -10,6 +10,7 @@ use crate::record::Micros;
 pub(super) enum Call {
     Deposit,
     Withdraw,
+    PayFromHouse,
     SeizeChips,
     SuspendPlayer,
     ReinstatePlayer,
@@ -36,6 +37,8 @@ pub(super) struct Line {
     #[serde(skip_serializing_if = "is_default")]
     pub amount: u64,
     #[serde(skip_serializing_if = "is_default")]
+    pub r#type: &'static str,
+    #[serde(skip_serializing_if = "is_default")]
     pub reference: String,
     #[serde(skip_serializing_if = "is_default")]
     pub case_id: String,
@@ -61,6 +64,7 @@ impl Line {
             table_id: String::new(),
             currency: String::new(),
             amount: 0,
+            r#type: "",
             reference: String::new(),
             case_id: String::new(),
             reason: String::new(),

@@ -10,7 +10,8 @@ mod tables;
 
 use std::collections::BTreeSet;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
+use line::Line;
 
 use crate::cli::args::database::{check_readable, postgres_settings, warn_about_url};
 use crate::cli::exit::{CLEAN, FINDING};
@@ -23,7 +24,6 @@ use crate::store::loss::{ReadError, RecordReader};
 use crate::text::{escape_for_terminal, escape_json};
 use crate::tlog::hold::Witness;
 use crate::world::World;
-use line::Line;
 
 const SAME_DATABASE: &str = "the old and the restored database are the same. Give --old the database that the backup \
     has replaced, and --database the one that you have loaded it into";
@@ -45,6 +45,10 @@ pub(super) struct ListArgs {
     /// With --old, list no departures, so that every player keeps the seat of the backup.
     #[arg(long, group = "departure_choice", requires = "old")]
     no_departures: bool,
+    /// With --old, leave out the payments and seizures in these currencies, such as that of a seamless wallet or a
+    /// mixed game.
+    #[arg(long, value_name = "CURRENCY", num_args = 1.., requires = "old")]
+    omit_payments: Vec<String>,
 }
 
 /// Prints the list on standard output, and what its reviewer must know on standard error. No line is printed until both
@@ -56,14 +60,21 @@ pub(super) async fn run(
     witness: Option<&Witness>,
 ) -> anyhow::Result<u8> {
     let old = DatabaseUrl::parse(args.old.as_deref().unwrap_or_default()).context("--old")?;
-    // The error does not quote the value, which may be a misplaced URL with a password.
-    let currencies: BTreeSet<&str> = args.departures.iter().map(String::as_str).collect();
-    let are_valid = currencies.iter().all(|name| Currency::new(name).is_some());
-    ensure!(are_valid, "--departures: expected currencies separated by spaces, each of {}", Currency::EXPECTED);
+    let currencies = parse_currencies("--departures", &args.departures)?;
+    let omitted = parse_currencies("--omit-payments", &args.omit_payments)?;
+    if let Some(currency) = currencies.intersection(&omitted).next() {
+        bail!("the currency {} is in both --departures and --omit-payments: remove it from one", quote(currency));
+    }
 
     let mut notes = Vec::new();
     let read = Box::pin(read_list(&old, restored, postgres, &currencies, witness, &mut notes)).await;
-    let List { lines, is_incomplete } = read.context("nothing was listed")?;
+    let List { mut lines, is_incomplete } = read.context("nothing was listed")?;
+    for currency in omitted {
+        // Only payments and seizures have an amount.
+        let count = lines.extract_if(.., |line| line.amount > 0 && line.currency == currency).count();
+        notes.push(format!("lost payments in the currency {} that are left out: {count}", quote(currency)));
+    }
+
     for line in &lines {
         say!("{}", escape_json(&serde_json::to_string(line)?));
     }
@@ -81,6 +92,13 @@ pub(super) async fn run(
         return Ok(FINDING);
     }
     Ok(CLEAN)
+}
+
+/// The error does not quote the value, which may be a misplaced URL with a password.
+fn parse_currencies<'a>(option: &str, names: &'a [String]) -> anyhow::Result<BTreeSet<&'a str>> {
+    let are_valid = names.iter().all(|name| Currency::new(name).is_some());
+    ensure!(are_valid, "{option}: expected currencies separated by spaces, each of {}", Currency::EXPECTED);
+    Ok(names.iter().map(String::as_str).collect())
 }
 
 struct List {

@@ -7,13 +7,14 @@ use super::line::Line;
 
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the old database has its seizures in one order in the staff records, and in another in a wallet. Have it audited, \
-     and write the list yourself, as docs/operate/restore.md describes"
+    "the old database has its seizures or payments in one order in a wallet, and in another elsewhere. Have it \
+     audited, and write the list yourself, as docs/operate/restore.md describes"
 )]
 pub(super) struct ContradictoryOrder;
 
 /// Sorts lines by time, but keeps the order within each stream even if the database's clock was set back. A stream is a
-/// list of indexes into `lines`. A seizure is in two streams, and gets a position that suits both.
+/// list of indexes into `lines`. A seizure or a payment from the house is in two streams, and gets a position that
+/// suits both.
 pub(super) fn merge_streams(lines: &[Line], streams: &[Vec<usize>]) -> Result<Vec<Line>, ContradictoryOrder> {
     let mut successors = vec![Vec::new(); lines.len()];
     let mut waits_for = vec![0_u8; lines.len()];

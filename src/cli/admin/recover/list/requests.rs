@@ -1,11 +1,14 @@
-//! Turns lost staff records and payments into lines. A seizure has one of each, which are joined into a single line.
+//! Turns lost staff records and payments into lines. A seizure has one of each, and a payment from the house
+//! is in two wallets. Their records are joined into a single line.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::shared::LOST_HANDS_WARNING;
 use super::line::{Call, Line};
 use super::order::{ContradictoryOrder, merge_streams};
 use super::{quote, split_wallet_key};
+use crate::ledger::Purpose;
+use crate::pb::TransferType;
 use crate::record::{SEIZURE_REFERENCE, WalletRecord, payment_hash};
 use crate::store::loss::Payment;
 use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord, StaffRequest, unnamed_case_id};
@@ -18,15 +21,21 @@ pub(super) fn build_lines(
     notes: &mut Vec<String>,
 ) -> Result<Vec<Line>, ContradictoryOrder> {
     let mut lines: Vec<Line> = staff.iter().filter_map(staff_line).collect();
-    let counts = format!("lost staff records: {}, lost payments: {}", lines.len(), payments.len());
+    let staff_count = lines.len();
     let mut streams = vec![(0..lines.len()).collect()];
 
     let seizures = lines.iter().enumerate().filter(|(_, line)| line.call == Call::SeizeChips);
     let mut unmatched: BTreeMap<_, _> = seizures.map(|(index, line)| (seizure_key(line), index)).collect();
     payments.sort_by(|one, other| (&one.wallet, one.seq).cmp(&(&other.wallet, other.seq)));
+    let from_house = add_house_payments(&payments, &mut lines);
     for wallet in payments.chunk_by(|one, other| one.wallet == other.wallet) {
-        streams.push(wallet.iter().map(|payment| add_payment(payment, &mut lines, &mut unmatched, notes)).collect());
+        let line_of = |payment: &Payment| match from_house.get(&(payment.wallet.clone(), payment.request_id.clone())) {
+            Some(&index) => index,
+            None => add_payment(payment, &mut lines, &mut unmatched, notes),
+        };
+        streams.push(wallet.iter().map(line_of).collect());
     }
+    let payment_count = streams[1..].iter().flatten().collect::<BTreeSet<_>>().len();
 
     for &index in unmatched.values() {
         notes.push(format!(
@@ -39,7 +48,7 @@ pub(super) fn build_lines(
         notes.push(LOST_HANDS_WARNING.to_owned());
     }
     notes.extend(describe_lost_stop(staff));
-    notes.push(counts);
+    notes.push(format!("lost staff records: {staff_count}, lost payments: {payment_count}"));
 
     merge_streams(&lines, &streams)
 }
@@ -90,6 +99,30 @@ fn describe_lost_stop(staff: &[StaffRecord]) -> Option<String> {
         let reason = quote(&last.reason);
         format!("play was stopped in the old database, with the reason {reason}. Resolve it before you resume play")
     })
+}
+
+/// Adds a line for each payment from the house. Either side has all that the line needs, so one may be damaged. Returns
+/// the index of the line by the wallet and the request ID of each side.
+fn add_house_payments(payments: &[Payment], lines: &mut Vec<Line>) -> BTreeMap<(String, String), usize> {
+    let mut indexes = BTreeMap::new();
+    for payment in payments {
+        let record = WalletRecord::decode(&payment.bytes).ok().filter(|record| matches_row(record, payment));
+        let Some((other_side, record)) = record.and_then(|it| Some((it.transfer.other_side()?, it))) else { continue };
+        let keys = [&record.transfer, &other_side].map(|side| (side.wallet().to_string(), payment.request_id.clone()));
+        if indexes.contains_key(&keys[0]) {
+            continue;
+        }
+
+        let is_bonus = other_side.kind.purpose() == Some(Purpose::Bonus);
+        indexes.extend(keys.map(|key| (key, lines.len())));
+        lines.push(Line {
+            call: Call::PayFromHouse,
+            player_id: record.transfer.payee.as_ref().unwrap_or(&record.transfer.player).to_string(),
+            r#type: if is_bonus { TransferType::Bonus } else { TransferType::Refund }.as_str_name(),
+            ..payment_line(payment, Some(&record))
+        });
+    }
+    indexes
 }
 
 /// Adds a line for the payment, or adds its amount to the line of its seizure's staff record. Returns the line's index.

@@ -31,6 +31,7 @@ const ALTERATIONS: &[Case] = &[
         "DELETE FROM _sqlx_migrations WHERE version > 21",
         &[
             "the table tournament_clocks has another definition",
+            "the table wallet_records has another definition",
             "the index \"active_or_stopped_clocks\"",
             "the index \"payments_by_time\"",
         ],

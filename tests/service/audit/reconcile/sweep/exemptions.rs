@@ -56,6 +56,11 @@ const EXEMPTIONS: &[Exemption] = &[
         may_change: &["LogService/"],
     },
     Exemption {
+        reason: "no record says whether the platform holds a lease",
+        covers: |it| it.table == "platform_lease",
+        may_change: &["GetServerInfo"],
+    },
+    Exemption {
         reason: "no record says which deck keys were replaced or retired",
         covers: |it| it.table == "deck_keys" || it.table == "old_keys",
         may_change: &["ListDeckKeys"],

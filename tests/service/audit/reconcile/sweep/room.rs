@@ -37,9 +37,10 @@ pub const TOURNAMENT: &str = "0198c0de-0000-7000-8000-000000000004";
 /// The request ID of the transfer and the table record that the head of the log does not cover.
 pub const UNCOVERED: &str = "uncovered";
 
-/// Rows that only webhooks, a crash or a key rotation leave behind. `:B` is a placeholder for 32 bytes.
+/// Rows that only webhooks, a lease, a crash or a key rotation leave behind. `:B` is a placeholder for 32 bytes.
 const RARE_ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook', 0, :B); \
-                         INSERT INTO pending_suspensions (id, player) VALUES ('pending', 'eve')";
+                         INSERT INTO pending_suspensions (id, player) VALUES ('pending', 'eve'); \
+                         INSERT INTO platform_lease VALUES (1, NULL, 1)";
 
 pub struct Room {
     /// The unaltered database, to which nobody is connected.
@@ -252,6 +253,9 @@ impl Day<'_> {
         self.send("DealerService/Settle", json!({"handId": hand})).await;
         self.send("AuditService/OpenDeck", json!({"handId": hand, "openedBy": "board", "reason": "a claim"})).await;
         self.send("WalletService/CollectRake", json!({"tableId": MAIN})).await;
+        self.deposit("house", "", 60).await;
+        let bonus = json!({"playerId": "bob", "amount": 45, "type": "TRANSFER_TYPE_BONUS"});
+        self.send("WalletService/PayFromHouse", bonus).await;
         self.send("TableService/LeaveSeat", json!({"tableId": MAIN, "playerId": "cy"})).await;
         self.send("TableService/CloseTable", json!({"tableId": CLOSED, "afterHand": true})).await;
         self.deposit("ann", "", 300).await;

@@ -1,0 +1,49 @@
+//! `razz-dealer evidence` with a period: selects the hands that began in it.
+
+use super::EvidenceArgs;
+use super::folder::{Selection, WantedHand};
+use crate::cli::args::times::Period;
+use crate::cli::audit::source::HandSource;
+use crate::cli::output::warn;
+use crate::client::Pager;
+use crate::pb;
+
+const PAGE_SIZE: i32 = 1_000;
+
+pub(super) async fn select_hands(
+    args: &EvidenceArgs,
+    source: &HandSource,
+    period: &Period,
+) -> anyhow::Result<Selection> {
+    let [start_time, end_time] = period.bounds();
+    let filter = pb::HandFilter {
+        // The dealer gives a player's view only of the hands that they were dealt into.
+        player_id: args.player.as_ref().or(args.as_player.as_ref()).map(ToString::to_string).unwrap_or_default(),
+        table_id: args.table.map(|table| table.to_string()).unwrap_or_default(),
+        start_time,
+        end_time,
+        currency: args.currency.as_ref().map(ToString::to_string).unwrap_or_default(),
+        all_currencies: args.currency.is_none(),
+    };
+    let request = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, ..Default::default() };
+
+    let mut selection = Selection::default();
+    let mut pages = Pager::new(request);
+    while let Some(page) = pages.next(|request| super::call_within_rate_limit(source, request)).await? {
+        for id in &page.damaged_hand_ids {
+            warn(&format!("no evidence for hand {id}: its records cannot be read"));
+        }
+        selection.unknown_count += page.damaged_hand_ids.len();
+        selection.hands.extend(page.hands.into_iter().map(|hand| WantedHand {
+            id: hand.hand_id,
+            table: hand.table_id,
+            number: hand.hand_number.unsigned_abs().into(),
+            viewer: args.as_player.clone(),
+        }));
+    }
+
+    // The newest hands come last, so that they have had time to end.
+    selection.hands.reverse();
+    say!("Hands {period}: {}.", selection.hands.len() + selection.unknown_count);
+    Ok(selection)
+}

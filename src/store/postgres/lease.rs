@@ -1,0 +1,27 @@
+//! Stores the platform's lease.
+
+use async_trait::async_trait;
+use sqlx::query::QueryAs;
+use sqlx::query_as;
+
+use super::PostgresStore;
+use super::clock::NOW_MICROS;
+use crate::engine::{Lease, Micros};
+use crate::store::interface::{LeaseStore, StoreError};
+use crate::store::shared::lease::{SWAP_LEASE, build_extension, build_lease_query, decode_lease, swap_parameters};
+
+#[async_trait]
+impl LeaseStore for PostgresStore {
+    async fn read_lease(&self, _: Micros) -> Result<(Lease, Micros), StoreError> {
+        decode_lease(self.pool.read(|| query_as(build_lease_query(NOW_MICROS))).await?)
+    }
+
+    async fn extend_lease(&self, _: Micros) -> Result<bool, StoreError> {
+        Ok(!self.shares.lease.write(query_as::<_, (i64,)>(build_extension(NOW_MICROS))).await?.is_empty())
+    }
+
+    async fn change_lease(&self, old: Lease, new: Lease) -> Result<bool, StoreError> {
+        let swap = swap_parameters(old, new).into_iter().fold(query_as::<_, (i64,)>(SWAP_LEASE), QueryAs::bind);
+        Ok(!self.shares.lease.write(swap).await?.is_empty())
+    }
+}
