@@ -21,7 +21,7 @@ from datetime import datetime, timedelta
 
 from .arguments import lists_parameters
 from .{prefix}calls import {Async}Caller, {Async}Stream
-from .{prefix}cutting import {Async}CuttingCaller
+from .lease import {Async}LeaseKeeper
 from .requests import build
 
 
@@ -35,7 +35,7 @@ class {Async}Each:
         self._caller = caller
 {lists}
 
-class {Async}Client({Async}CuttingCaller):
+class {Async}Client({Async}LeaseKeeper):
     """A client for a dealer, with a typed method for each call of the API. {users} can share a client."""
 
     @property

@@ -1,4 +1,4 @@
-// Parses the dealer's address, and decides whether a token may go there without TLS.
+// Parses the dealers' addresses, and decides whether a token may go there without TLS.
 
 import { typeOf, wrong } from "./input.js";
 
@@ -13,8 +13,23 @@ export interface Address {
   optOut?: string;
 }
 
+/** One address, or several in an array or with commas between them. */
+export type Addresses = string | URL | readonly (string | URL)[];
+
+export function parseAddresses(addresses: unknown, token: unknown): Address[] {
+  const list: unknown[] = typeof addresses === "string" ? addresses.split(",") : [addresses].flat();
+  if (list.length > 0) return list.map((address) => parseAddress(address, token));
+  throw new TypeError("the list of addresses is empty. Give it each dealer's HOST:PORT, such as 127.0.0.1:50051");
+}
+
+/** Returns the HOST:PORT by which all clients sort their dealers. */
+export function hostAndPort({ url, hasTls }: Address): string {
+  const { hostname, port } = new URL(url);
+  return `${hostname}:${port || (hasTls ? 443 : 80)}`;
+}
+
 /** Parses an address. Its errors leave out the address, because a token may be passed in its place. */
-export function parseAddress(address: unknown, token: unknown): Address {
+function parseAddress(address: unknown, token: unknown): Address {
   const form = "HOST:PORT or https://HOST:PORT";
   // Any object with a suitable `toString` works, such as a URL.
   const text = String(address).trim();

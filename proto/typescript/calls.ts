@@ -4,14 +4,14 @@ import type { DescMessage, DescMethodStreaming, DescMethodUnary, Message } from 
 import { getOption, isMessage } from "@bufbuild/protobuf";
 import { Code } from "@connectrpc/connect";
 import { createAsyncIterable } from "@connectrpc/connect/protocol";
+import type { Endpoints } from "./endpoints.js";
 import { failure, RazzError } from "./errors.js";
 import { methods } from "./gen/api.js";
 import { FieldBehavior, field_behavior } from "./gen/google/api/field_behavior_pb.js";
 import { checkHeaderSource, type HeaderSource, readHeaders } from "./headers.js";
 import { milliseconds } from "./input.js";
-import { type Connect, Link, type Token } from "./link.js";
+import { Link, type Token } from "./link.js";
 import { Omissions } from "./pages.js";
-import type { Remedies } from "./remedies.js";
 import { Backoff } from "./retry.js";
 import { Routes } from "./routing.js";
 import { Scope } from "./scope.js";
@@ -97,13 +97,12 @@ export class Caller {
   private isClosed = false;
 
   constructor(
-    connect: Connect,
-    private readonly remedies: Remedies,
+    endpoints: Endpoints,
     private readonly options: ClientOptions,
   ) {
     checkHeaderSource(options.headers);
 
-    this.link = new Link(connect, remedies, options.token);
+    this.link = new Link(endpoints, options.token);
     this.timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 30_000);
     this.silenceMs = milliseconds("silenceMs", options.silenceMs ?? 45_000);
   }
@@ -121,13 +120,14 @@ export class Caller {
     const backoff = this.backoff();
     const scope = this.scope(options);
     const withdrawal = Withdrawal.of(request);
+    const send = (called: DescMethodUnary, sent: Fields) => this.send(called, sent, backoff.failures, scope, deadline);
     let mayHaveRun = false;
 
     try {
       for (;;) {
         try {
-          if (withdrawal) await withdrawal.prepare((read) => this.send(methods.getWallet, read, scope, deadline));
-          return await this.send(method, request, scope, deadline);
+          if (withdrawal) await withdrawal.prepare((read) => send(methods.getWallet, read));
+          return await send(method, request);
         } catch (error) {
           if (!(error instanceof RazzError)) throw error;
           error.requestId = requestId;
@@ -181,7 +181,7 @@ export class Caller {
     try {
       for (;;) {
         try {
-          let messages = this.read(method, request, scope);
+          let messages = this.read(method, request, state.failures, scope);
           if (method.name === "ExportHands") messages = heldBack(messages);
 
           for await (const message of messages) {
@@ -209,18 +209,26 @@ export class Caller {
   }
 
   /** Sends a unary call once, without retrying. */
-  private async send(method: DescMethodUnary, request: Fields, scope: Scope, deadline: number): Promise<Fields> {
+  private async send(
+    method: DescMethodUnary,
+    request: Fields,
+    failures: number,
+    scope: Scope,
+    deadline: number,
+  ): Promise<Fields> {
     // Pass at least 1 ms, because the transport treats 0 as no deadline.
     const leftMs = () => Math.max(1, Math.ceil(deadline - performance.now()));
     const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
     const added = readHeaders(this.options.headers);
-    const { transport, headers, signal, fail, end } = await this.link.attempt(scope, leftMs());
+    const attempt = await this.link.attempt(this.routes.tableOf(request), failures, scope, leftMs());
+    const { transport, headers, signal, onResponse, fail, end } = attempt;
 
     try {
-      const metadata = { ...added, ...headers, ...this.routes.headers(request) };
+      const metadata = { ...added, ...headers };
       const ask = () => transport.unary(method, signal, leftMs(), metadata, request);
       const { message } = await scope.wait(ask, leftMs(), late);
-      this.received(message);
+      onResponse();
+      this.routes.learn(message);
       return message;
     } catch (error) {
       throw fail(error);
@@ -230,15 +238,21 @@ export class Caller {
   }
 
   /** Opens the stream once and yields its messages. Time spent in the reader does not count as silence. */
-  private async *read(method: DescMethodStreaming, request: Fields, scope: Scope): AsyncGenerator<Fields> {
+  private async *read(
+    method: DescMethodStreaming,
+    request: Fields,
+    failures: number,
+    scope: Scope,
+  ): AsyncGenerator<Fields> {
     // Only resumable streams have a heartbeat, so the silence limit applies only to them.
     const limitMs = request.resumeToken === undefined ? Infinity : this.silenceMs;
     const late = () => Promise.reject(failure(Code.Unavailable, `the stream was silent for ${limitMs} ms`));
     const added = readHeaders(this.options.headers);
-    const { transport, headers, signal, fail, end } = await this.link.attempt(scope, this.timeoutMs);
+    const attempt = await this.link.attempt(this.routes.tableOf(request), failures, scope, this.timeoutMs);
+    const { transport, headers, signal, onResponse, fail, end } = attempt;
 
     try {
-      const metadata = { ...added, ...headers, ...this.routes.headers(request) };
+      const metadata = { ...added, ...headers };
       const open = () => transport.stream(method, signal, undefined, metadata, createAsyncIterable([request]));
       const response = await scope.wait(open, limitMs, late);
       const messages = response.message[Symbol.asyncIterator]();
@@ -246,7 +260,8 @@ export class Caller {
       for (;;) {
         const next = await scope.wait(() => messages.next(), limitMs, late);
         if (next.done) return;
-        this.received(next.value);
+        onResponse();
+        this.routes.learn(next.value);
         yield next.value;
       }
     } catch (error) {
@@ -254,11 +269,6 @@ export class Caller {
     } finally {
       end();
     }
-  }
-
-  private received(message: Fields): void {
-    this.remedies.onResponse();
-    this.routes.learn(message);
   }
 
   /** Waits `delayMs` before a retry, or throws `error` if the call cannot be retried. */

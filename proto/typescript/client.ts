@@ -4,15 +4,15 @@ import type { DescMethod, DescMethodStreaming, DescMethodUnary, MessageInitShape
 import { create, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { Caller, type CallOptions, type ClientOptions } from "./calls.js";
 import { type CutDecksOptions, type CutDecksRequest, cutDecks, type OpenFile } from "./cutting.js";
+import type { Endpoints } from "./endpoints.js";
 import { type Methods, methods } from "./gen/api.js";
 import type { ItemFields } from "./gen/lists.js";
-import { checkCallOptions, checkMessage } from "./input.js";
-import type { Connect } from "./link.js";
-import type { Remedies } from "./remedies.js";
+import { checkCallOptions, type Input, readMessage } from "./input.js";
+import { LeaseKeeper } from "./lease.js";
 
 // The types of calls. `Methods` has the descriptor of each call by its name, such as "getTable".
 type CallName = keyof Methods;
-type RequestOf<Name extends CallName> = MessageInitShape<Methods[Name]["input"]>;
+type RequestOf<Name extends CallName> = Input<MessageInitShape<Methods[Name]["input"]>>;
 type ResponseOf<Name extends CallName> = MessageShape<Methods[Name]["output"]>;
 type Method<Name extends CallName, Result> = (request?: RequestOf<Name>, options?: CallOptions) => Result;
 
@@ -50,6 +50,12 @@ export type Client = CallMethods & {
    * Cuts the deck of every hand for a player, and resolves when the table closes. The player need not be seated yet.
    */
   cutDecks(request: CutDecksRequest, options?: CutDecksOptions): Promise<void>;
+  /**
+   * Renews the lease now, and then each second until the client is closed. Once the renewals stop, all clocks in the
+   * room wait. So call this only in a server that relays players' actions, and never in a script that exits. Only the
+   * first renewal throws errors. Later ones are logged.
+   */
+  keepLease(): Promise<void>;
   /** Cancels all calls and streams, and closes the connections. */
   close(): void;
 };
@@ -59,11 +65,11 @@ type UntypedMethods = Record<string, (request?: Record<string, unknown>, options
 
 /** Checks the arguments of a call, and returns a copy of the request that the library may modify. */
 function checkedCopy({ localName, input }: DescMethod, request = {}, options: CallOptions = {}) {
-  checkMessage(localName, input, request);
+  const fields = readMessage(localName, input, request);
   checkCallOptions(input, options);
 
   // Copy by encoding, so that a bad value fails immediately. In the transport, the failure would look retryable.
-  const encoded = toBinary(input, create(input, request));
+  const encoded = toBinary(input, create(input, fields));
   return fromBinary(input, encoded);
 }
 
@@ -96,17 +102,17 @@ function listMethods(caller: Caller): UntypedMethods {
 }
 
 /** Creates a client for either entry point. Only Node passes `openFile`, which opens a file of receipts. */
-export function makeClient(
-  connect: Connect,
-  remedies: Remedies,
-  clientOptions: ClientOptions,
-  openFile?: OpenFile,
-): Client {
-  const caller = new Caller(connect, remedies, clientOptions);
+export function makeClient(endpoints: Endpoints, clientOptions: ClientOptions, openFile?: OpenFile): Client {
+  const caller = new Caller(endpoints, clientOptions);
+  const lease = new LeaseKeeper(caller);
   return {
     ...callMethods(caller),
     each: listMethods(caller),
     cutDecks: (request, options) => cutDecks(caller, openFile, request, options),
-    close: () => caller.close(),
+    keepLease: () => lease.start(),
+    close: () => {
+      lease.stop();
+      caller.close();
+    },
   } as Client;
 }

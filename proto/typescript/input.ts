@@ -1,7 +1,21 @@
 // Validates arguments from plain JavaScript. Protobuf would silently drop unknown fields and coerce values of the wrong
 // type. For example, a deposit could be booked twice if its `request_id` were dropped.
 
-import { type DescField, type DescMessage, type DescOneof, ScalarType } from "@bufbuild/protobuf";
+import { type DescEnum, type DescField, type DescMessage, type DescOneof, ScalarType } from "@bufbuild/protobuf";
+import { type Timestamp, timestampFromDate } from "@bufbuild/protobuf/wkt";
+
+/** A request in which a time may also be a `Date`, and an enum value may also be its name in JSON. */
+export type Input<T> = T extends number
+  ? `${number}` extends `${T}`
+    ? T
+    : T | Uppercase<string>
+  : T extends Timestamp
+    ? T | Date
+    : T extends Uint8Array
+      ? T
+      : T extends object
+        ? { [Key in keyof T]: Input<T[Key]> }
+        : T;
 
 /** The longest time limit, which is one day. */
 const MAX_MS = 86_400_000;
@@ -86,63 +100,85 @@ export function checkCallOptions(request: DescMessage, options: unknown): void {
   checkSignal(options.signal);
 }
 
-/** Checks `value` against a message's schema. A field that is `undefined` or `null` counts as unset. */
-export function checkMessage(path: string, { typeName, members }: DescMessage, value: unknown): void {
+/**
+ * Checks `value` against a message's schema, and returns a copy without dates and names of enum values. A field that is
+ * `undefined` or `null` counts as unset.
+ */
+export function readMessage(path: string, { typeName, members }: DescMessage, value: unknown): Record<string, unknown> {
   const names = members.map(({ localName }) => localName);
   const isTime = typeName === "google.protobuf.Timestamp";
-  checkObject(path, value, isTime ? "timestampFromDate(date)" : `{ ${names.join(", ")} }`);
+  if (isTime && typeOf(value) === "Date") return readDate(path, value as Date);
+  checkObject(path, value, isTime ? "a Date" : `{ ${names.join(", ")} }`);
 
   // A message from the library has two properties of protobuf's own, which a plain object lacks.
   const { $typeName = typeName, $unknown: _, ...fields } = value;
   if ($typeName !== typeName) throw new TypeError(`${path}: expected ${typeName}, got ${$typeName}`);
   checkNames(path, Object.keys(fields), names);
 
+  const copy = { ...value };
   for (const member of members) {
     const part = value[member.localName];
-    if (!isUnset(part)) checkMember(`${path}.${member.localName}`, member, part);
+    if (!isUnset(part)) copy[member.localName] = readMember(`${path}.${member.localName}`, member, part);
   }
+  return copy;
 }
 
-function checkMember(path: string, member: DescField | DescOneof, value: unknown): void {
-  if (member.kind === "oneof") {
-    checkOneof(path, member, value);
-  } else if (member.fieldKind === "list") {
+function readDate(path: string, date: Date): Timestamp {
+  if (Number.isNaN(date.getTime())) throw new TypeError(`${path}: expected a valid Date, got Invalid Date`);
+  return timestampFromDate(date);
+}
+
+function readMember(path: string, member: DescField | DescOneof, value: unknown): unknown {
+  if (member.kind === "oneof") return readOneof(path, member, value);
+
+  if (member.fieldKind === "list") {
     if (!Array.isArray(value)) throw wrong(path, "an array", value);
-    for (const [index, item] of value.entries()) checkValue(`${path}[${index}]`, member, item);
-  } else if (member.fieldKind === "map") {
-    checkObject(path, value);
-    for (const [key, item] of Object.entries(value)) checkValue(`${path}[${JSON.stringify(key)}]`, member, item);
-  } else {
-    checkValue(path, member, value);
+    return Array.from(value, (item, index) => readValue(`${path}[${index}]`, member, item));
   }
+  if (member.fieldKind === "map") {
+    checkObject(path, value);
+    const readItem = (key: string, item: unknown) => readValue(`${path}[${JSON.stringify(key)}]`, member, item);
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, readItem(key, item)]));
+  }
+  return readValue(path, member, value);
 }
 
-function checkOneof(path: string, oneof: DescOneof, choice: unknown): void {
+function readOneof(path: string, oneof: DescOneof, choice: unknown): unknown {
   const cases = oneof.fields.map(({ localName }) => `"${localName}"`);
   const expected = `{ case: ${cases.join(" | ")}, value }`;
   checkObject(path, choice, expected);
   checkNames(path, Object.keys(choice), ["case", "value"]);
 
   const isEmpty = choice.case === undefined && choice.value === undefined;
-  if (isEmpty) return;
+  if (isEmpty) return choice;
 
   const field = oneof.fields.find(({ localName }) => localName === choice.case);
   if (!field) throw wrong(path, expected, choice);
-  checkValue(`${path}.value`, field, choice.value);
+  return { case: choice.case, value: readValue(`${path}.value`, field, choice.value) };
 }
 
-function checkValue(path: string, field: DescField, value: unknown): void {
+function readEnum(path: string, { name, values }: DescEnum, value: unknown): unknown {
+  if (Number.isInteger(value)) return value;
+
+  const named = values.find((each) => each.name === value);
+  if (!named) throw wrong(path, `a member of ${name}, or its name, such as "${values.at(-1)?.name}"`, value);
+  return named.number;
+}
+
+function readValue(path: string, field: DescField, value: unknown): unknown {
+  if (field.message) return readMessage(path, field.message, value);
+  if (field.enum) return readEnum(path, field.enum, value);
+
   const expect = (isRight: boolean, expected: string) => {
     if (!isRight) throw wrong(path, expected, value);
   };
   const { BOOL, BYTES, INT64, STRING, UINT64 } = ScalarType;
   const has64Bits = field.scalar === INT64 || field.scalar === UINT64;
 
-  if (field.message) checkMessage(path, field.message, value);
-  else if (field.enum) expect(Number.isInteger(value), `a member of ${field.enum.name}`);
-  else if (field.scalar === STRING) expect(typeof value === "string", "a string");
+  if (field.scalar === STRING) expect(typeof value === "string", "a string");
   else if (field.scalar === BOOL) expect(typeof value === "boolean", "true or false");
   else if (field.scalar === BYTES) expect(typeOf(value) === "Uint8Array", "a Uint8Array");
   else if (has64Bits) expect(typeof value === "bigint" || Number.isSafeInteger(value), "a bigint or a safe integer");
   else expect(typeof value === "number", "a number");
+  return value;
 }

@@ -1,28 +1,29 @@
 // Manages the connections and the token that calls use.
 
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+import type { Endpoint, Endpoints } from "./endpoints.js";
 import { failure, RazzError } from "./errors.js";
 import { typeOf, wrongToken } from "./input.js";
-import type { Remedies } from "./remedies.js";
 import type { Scope } from "./scope.js";
 
 /** The dealer's limit on concurrent streams per connection. */
 const CALLS_PER_CONNECTION = 100;
 
 export type Token = string | (() => string | Promise<string>);
-export type Connect = () => { transport: Transport; close?: () => void };
 type Metadata = Record<string, string>;
 /** A retired connection gets no new calls, and is closed when its last call ends. */
-type Connection = ReturnType<Connect> & { calls: number; isRetired: boolean };
+type Connection = ReturnType<Endpoint["connect"]> & { endpoint: Endpoint; calls: number; isRetired: boolean };
 
 /** The connection and headers that one attempt of a call uses. */
 interface Attempt {
   transport: Transport;
   headers: Metadata;
   signal: AbortSignal;
+  /** Records that the dealer has responded. */
+  onResponse(): void;
   /**
-   * Converts `cause` to a `RazzError`, and stops using the connection or token if it is to blame. If the server lacks
-   * the TLS that the token needs, the result is a `TypeError`, which is never retried.
+   * Converts `cause` to a `RazzError`, and stops using the dealer, connection or token if it is to blame. If the server
+   * lacks the TLS that the token needs, the result is a `TypeError`, which is never retried.
    */
   fail(cause: unknown): Error;
   /** Aborts the attempt if it is still running, and releases its connection. A second call does nothing. */
@@ -50,13 +51,12 @@ export class Link {
   private headers?: Promise<Metadata>;
 
   constructor(
-    private readonly connect: Connect,
-    private readonly remedies: Remedies,
+    private readonly endpoints: Endpoints,
     private readonly token?: Token,
   ) {}
 
-  /** Acquires a connection and a token for one attempt of a call. */
-  async attempt(scope: Scope, limitMs: number): Promise<Attempt> {
+  /** Acquires a token, and a connection to the table's dealer, for a call that has failed `failures` times. */
+  async attempt(tableId: string | undefined, failures: number, scope: Scope, limitMs: number): Promise<Attempt> {
     // This attempt may forget only the token that it has used, because another call may have renewed it since.
     let usedHeaders: Promise<Metadata> | undefined;
     const forgetToken = () => {
@@ -73,9 +73,12 @@ export class Link {
       forgetToken();
       throw failure(Code.DeadlineExceeded, "the token did not come in time");
     };
-    const headers = await scope.wait(getToken, limitMs, onLateToken);
+    const headers = { ...(await scope.wait(getToken, limitMs, onLateToken)) };
+    if (tableId) headers["razz-table"] = tableId;
 
-    const connection = this.acquire();
+    const endpoint = this.endpoints.choose(tableId, failures);
+    const { remedies } = endpoint;
+    const connection = this.acquire(endpoint);
     const controller = new AbortController();
 
     const fail = (cause: unknown) => {
@@ -85,7 +88,8 @@ export class Link {
       const isConnectionFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
       const isNetworkError = !error.reason && !scope.isCancelled;
       if (isConnectionFull || isNetworkError) connection.isRetired = true;
-      return scope.isCancelled ? error : (this.remedies.missingTls(error) ?? this.remedies.explain(error));
+      if (isNetworkError || error.code === Code.Unavailable) this.endpoints.suspect(endpoint, isNetworkError);
+      return scope.isCancelled ? error : (remedies.missingTls(error) ?? remedies.explain(error));
     };
 
     const end = () => {
@@ -95,17 +99,21 @@ export class Link {
     };
 
     scope.onCancel = end;
-    return { transport: connection.transport, headers, signal: controller.signal, fail, end };
+    const onResponse = () => remedies.onResponse();
+    return { transport: connection.transport, headers, signal: controller.signal, onResponse, fail, end };
   }
 
   close(): void {
+    this.endpoints.close();
     for (const connection of this.connections) connection.close?.();
     this.connections.clear();
   }
 
-  private acquire(): Connection {
-    const usable = [...this.connections].find(({ isRetired, calls }) => !isRetired && calls < CALLS_PER_CONNECTION);
-    const connection = usable ?? { ...this.connect(), calls: 0, isRetired: false };
+  private acquire(endpoint: Endpoint): Connection {
+    const usable = [...this.connections].find(
+      (each) => each.endpoint === endpoint && !each.isRetired && each.calls < CALLS_PER_CONNECTION,
+    );
+    const connection = usable ?? { ...endpoint.connect(), endpoint, calls: 0, isRetired: false };
     this.connections.add(connection);
     connection.calls += 1;
     return connection;

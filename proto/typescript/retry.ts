@@ -9,6 +9,7 @@ export const TRANSIENT = [Code.Unavailable, Code.DeadlineExceeded, Code.Resource
 
 /** Exponential backoff for one series of consecutive failures. */
 export class Backoff {
+  failures = 0;
   private hasRenewed = false;
   private delayMs = FIRST_DELAY_MS;
 
@@ -27,6 +28,7 @@ export class Backoff {
     // An error without a reason comes from the network or a proxy, and is always retried.
     if (error.reason && !TRANSIENT.includes(error.code)) return undefined;
 
+    this.failures += 1;
     const delayMs = this.delayMs;
     this.delayMs = Math.min(delayMs * 2, MAX_DELAY_MS);
     // Add jitter, so that clients do not all retry together after a dealer restarts.

@@ -1,4 +1,4 @@
-// Sets the `razz-table` header, which lets a load balancer route all calls for a table to the same dealer.
+// Finds the table of a request, so that the client or a load balancer can send all its calls to the same dealer.
 
 import { isMessage, type Message } from "@bufbuild/protobuf";
 import { WatchTableResponseSchema } from "./gen/api.js";
@@ -13,15 +13,15 @@ export class Routes {
   /** Table IDs by hand ID, least recently used first. */
   private readonly tables = new Map<string, string>();
 
-  headers(request: Ids): Record<string, string> {
+  tableOf(request: Ids): string | undefined {
     const handId = request.handId?.toLowerCase() ?? "";
     const remembered = this.tables.get(handId);
     // Remembering the hand again marks it as recently used.
     this.remember(handId, remembered);
 
     const tableId = (request.tableId || request.filter?.tableId || remembered || "").toLowerCase();
-    // Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
-    return UUID.test(tableId) ? { "razz-table": tableId } : {};
+    // A malformed ID may be illegal in a header. The dealer then reports the invalid ID.
+    return UUID.test(tableId) ? tableId : undefined;
   }
 
   /** Remembers the table of each hand in a response, at any depth. */

@@ -17,6 +17,7 @@ export class Session {
   constructor(
     url: string,
     private readonly tls?: SecureContextOptions,
+    private readonly pingMs = PING_MS,
   ) {
     this.authority = new URL(url).origin;
   }
@@ -63,7 +64,7 @@ export class Session {
       session.ping(() => {
         isAnswered = true;
       });
-    }, PING_MS).unref();
+    }, this.pingMs).unref();
 
     // Ignore session errors, because the session's streams receive them too.
     session.on("error", () => {});

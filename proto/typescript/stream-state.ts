@@ -26,6 +26,11 @@ export class StreamState {
     this.backoff = newBackoff();
   }
 
+  /** The number of attempts that have failed in a row. */
+  get failures(): number {
+    return this.backoff.failures;
+  }
+
   /** Records that the reader gets `message`, so that a retry continues after it. */
   onMessage(message: StreamMessage): void {
     this.backoff = this.newBackoff();

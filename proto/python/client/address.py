@@ -1,6 +1,7 @@
-"""Parses the dealer's address, and decides whether a token may go there without TLS."""
+"""Parses the dealers' addresses, and decides whether a token may go there without TLS."""
 
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
 from ipaddress import IPv6Address, ip_address
 
@@ -36,15 +37,19 @@ def is_loopback(host: str) -> bool:
     return ip.is_loopback or ip.is_unspecified
 
 
-def check_address_type(address: object) -> None:
-    if not isinstance(address, str):
-        raise wrong_type("address", "a str with HOST:PORT or https://HOST:PORT", address)
+def list_addresses(addresses: str | Sequence[str]) -> list[str]:
+    """Returns the addresses in a list, or in a text with commas between them."""
+    if isinstance(addresses, str):
+        return addresses.split(",")
+    if not isinstance(addresses, list | tuple) or not all(isinstance(each, str) for each in addresses):
+        raise wrong_type("address", "a str with HOST:PORT or https://HOST:PORT, or a list of them", addresses)
+    if not addresses:
+        raise ValueError("the list of addresses is empty. Give it each dealer's HOST:PORT, such as 127.0.0.1:50051")
+    return list(addresses)
 
 
 def parse_address(address: str) -> Address:
     """Parses HOST:PORT, with an optional scheme. An address without a scheme needs a port."""
-    check_address_type(address)
-
     if parts := ADDRESS.fullmatch(address.strip()):
         scheme, host, port = parts.group("scheme", "host", "port")
         port = port or DEFAULT_PORTS.get(scheme)

@@ -1,7 +1,7 @@
 """Runs calls, lists and streams with asyncio. The generated `async_methods.py` adds the typed methods."""
 
 import asyncio
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import aclosing
 from functools import partial
 from inspect import isawaitable
@@ -14,11 +14,11 @@ import grpc.aio
 from google.protobuf.message import Message
 
 from ..wallet_service_pb2 import GetWalletResponse
-from .address import parse_address
+from .address import list_addresses, parse_address
 from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled, silent
 from .headers import HeaderSource, read_headers
-from .link import Headers, Lease, Link
+from .link import Attempt, Headers, Link
 from .options import Options, log_retry
 from .pages import ListState
 from .routing import Routes
@@ -80,7 +80,7 @@ class AsyncCaller:
     @lists_parameters
     def __init__(
         self,
-        address: str = "127.0.0.1:50051",
+        address: str | Sequence[str] = "127.0.0.1:50051",
         *,
         token: str | Callable[[], str | Awaitable[str]] | None = None,
         tls: grpc.ChannelCredentials | None = None,
@@ -92,7 +92,7 @@ class AsyncCaller:
         """Creates a client, which connects at its first call and is then bound to that call's event loop.
 
         address: The dealer's HOST:PORT, or https://HOST:PORT for TLS. With a token, HOST:PORT beyond loopback means
-            TLS too, and http://HOST:PORT turns it off.
+            TLS too, and http://HOST:PORT turns it off. For several dealers, pass a list, or put commas between them.
         token: A token, or a function that returns one. The function is called again if the dealer rejects its token.
         tls: TLS credentials, to trust your own CA or to present a client certificate.
         timeout: The time limit for each call in seconds, including retries.
@@ -106,7 +106,8 @@ class AsyncCaller:
         check_callback("on_retry", on_retry, can_await=True)
 
         has_token = token is not None
-        self._link = Link(parse_address(address), has_token, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
+        addresses = [parse_address(each) for each in list_addresses(address)]
+        self._link = Link(addresses, has_token, tls, grpc.aio.insecure_channel, grpc.aio.secure_channel)
         self._options = Options(timeout, silence, callable(token), headers)
         self._token, self._token_lock = token, asyncio.Lock()
         self._on_retry = on_retry or log_retry
@@ -144,7 +145,7 @@ class AsyncCaller:
                 token = await token
             return self._link.use_token(token)
 
-    async def _acquire(self, scope: Scope, limit: float) -> Lease[grpc.aio.Channel]:
+    async def _acquire(self, request: Message, failures: int, scope: Scope, limit: float) -> Attempt[grpc.aio.Channel]:
         """Acquires a connection and a token for one attempt. Fetching the token may take `limit` seconds."""
         self._loop = self._loop or asyncio.get_running_loop()
         if self._loop is not asyncio.get_running_loop():
@@ -154,12 +155,12 @@ class AsyncCaller:
         headers = self._link.headers
         if not headers and self._token is not None:
             headers = await scope.wait(self._authorize, limit, late_token)
-        return self._link.acquire(headers)
+        return self._link.acquire(headers, self._routes.table_of(request), failures)
 
-    async def _release(self, lease: Lease[grpc.aio.Channel], scope: Scope) -> None:
+    async def _release(self, attempt: Attempt[grpc.aio.Channel], scope: Scope) -> None:
         scope.end_call()
-        if self._link.release(lease):
-            await lease.channel.close(None)
+        if self._link.release(attempt):
+            await attempt.channel.close(None)
 
     async def _pause(self, error: RazzError, delay: float | None, scope: Scope) -> None:
         """Waits `delay` seconds before a retry, or raises `error` if `delay` is None."""
@@ -183,7 +184,7 @@ class AsyncCaller:
             while True:
                 try:
                     await self._read_wallet(state, scope)
-                    return await self._send(path, state.request, response, state.deadline, scope)
+                    return await self._send(path, state.request, response, state, scope)
                 except RazzError as error:
                     delay = state.resend_after(error, monotonic())
                     if delay is None:
@@ -194,24 +195,23 @@ class AsyncCaller:
     async def _read_wallet(self, state: CallState, scope: Scope) -> None:
         """Reads the wallet if the call is a withdrawal that needs its `seq`."""
         if state.withdrawal and (request := state.withdrawal.wallet_request()):
-            response = await self._send(GET_WALLET, request, GetWalletResponse, state.deadline, scope)
+            response = await self._send(GET_WALLET, request, GetWalletResponse, state, scope)
             state.withdrawal.on_wallet(response.wallet)
 
-    async def _send(self, path: str, request: Message, response: type[M], deadline: float, scope: Scope) -> M:
+    async def _send(self, path: str, request: Message, response: type[M], state: CallState, scope: Scope) -> M:
         """Sends a unary call once, without retrying."""
         added = read_headers(self._options.headers)
-        lease = await self._acquire(scope, deadline - monotonic())
+        attempt = await self._acquire(request, state.failures, scope, state.deadline - monotonic())
         try:
-            send: Any = lease.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
-            headers = lease.headers + self._routes.headers(request) + added
-            call = scope.call = send(request, timeout=deadline - monotonic(), metadata=headers)
+            send: Any = attempt.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
+            call = scope.call = send(request, timeout=state.deadline - monotonic(), metadata=attempt.headers + added)
             answer: M | None = await scope.wait(lambda: call)
-            return self._received(answer)
+            return self._received(attempt, answer)
         except (grpc.RpcError, RazzError) as cause:
-            error = self._link.fail(lease, cause)
+            error = self._link.fail(attempt, cause)
             raise error from error.__cause__
         finally:
-            await self._release(lease, scope)
+            await self._release(attempt, scope)
 
     async def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncIterator[M]:
         state = ListState(request)
@@ -254,34 +254,33 @@ class AsyncCaller:
     ) -> AsyncGenerator[M, None]:
         """Opens the stream once and yields its messages. Time spent in the reader does not count as silence."""
         added = read_headers(self._options.headers)
-        lease = await self._acquire(scope, token_limit)
         request = state.request
+        attempt = await self._acquire(request, state.failures, scope, token_limit)
         try:
-            send: Any = lease.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
-            headers = lease.headers + self._routes.headers(request) + added
-            call = scope.call = send(request, metadata=headers)
+            send: Any = attempt.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
+            call = scope.call = send(request, metadata=attempt.headers + added)
 
             while True:
                 message = await scope.wait(call.read, state.silence, lambda: silent(state.silence))
                 if message is grpc.aio.EOF:
                     return
-                yield self._received(message)
+                yield self._received(attempt, message)
         except StopAsyncIteration:
             # With an interceptor, `read` of an older grpcio raises this instead of returning EOF.
             return
         except (grpc.RpcError, RazzError) as cause:
             # Raise a cancellation before `fail` can retire the connection, which is still usable.
             scope.check()
-            error = self._link.fail(lease, cause)
+            error = self._link.fail(attempt, cause)
             raise error from error.__cause__
         finally:
-            await self._release(lease, scope)
+            await self._release(attempt, scope)
 
-    def _received(self, message: M | None) -> M:
+    def _received(self, attempt: Attempt[grpc.aio.Channel], message: M | None) -> M:
         # `grpc.aio` returns None instead of raising when it cannot decode a message.
         if message is None:
             raise RazzError(grpc.StatusCode.INTERNAL, "the answer could not be decoded")
-        self._link.remedies.on_response()
+        attempt.connection.endpoint.remedies.on_response()
         self._routes.learn(message)
         return message
 

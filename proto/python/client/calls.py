@@ -1,6 +1,6 @@
 """Runs blocking calls, lists and streams. The generated `methods.py` adds the typed methods."""
 
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from sys import is_finalizing
 from threading import Event, Lock
@@ -11,11 +11,11 @@ import grpc
 from google.protobuf.message import Message
 
 from ..wallet_service_pb2 import GetWalletResponse
-from .address import Address, parse_address
+from .address import Address, list_addresses, parse_address
 from .arguments import check_callback, check_token, lists_parameters
 from .errors import RazzError, cancelled
 from .headers import HeaderSource, read_headers
-from .link import Headers, Link
+from .link import Attempt, Headers, Link
 from .options import Options, log_retry
 from .pages import ListState
 from .reading import Reader
@@ -71,7 +71,7 @@ class Caller:
     @lists_parameters
     def __init__(
         self,
-        address: str = "127.0.0.1:50051",
+        address: str | Sequence[str] = "127.0.0.1:50051",
         *,
         token: str | Callable[[], str] | None = None,
         tls: grpc.ChannelCredentials | None = None,
@@ -83,7 +83,7 @@ class Caller:
         """Creates a client, which connects at its first call.
 
         address: The dealer's HOST:PORT, or https://HOST:PORT for TLS. With a token, HOST:PORT beyond loopback means
-            TLS too, and http://HOST:PORT turns it off.
+            TLS too, and http://HOST:PORT turns it off. For several dealers, pass a list, or put commas between them.
         token: A token, or a function that returns one. The function is called again if the dealer rejects its token.
         tls: TLS credentials, to trust your own CA or to present a client certificate.
         timeout: The time limit for each call in seconds, including retries.
@@ -95,14 +95,14 @@ class Caller:
         check_callback("on_retry", on_retry, can_await=False)
 
         has_token = token is not None
-        self._link = Link(self._parse_address(address), has_token, tls, grpc.insecure_channel, grpc.secure_channel)
+        self._link = Link(self._parse_addresses(address), has_token, tls, grpc.insecure_channel, grpc.secure_channel)
         self._options = Options(timeout, silence, callable(token), headers)
         self._token, self._token_lock = token, Lock()
         self._on_retry = on_retry or log_retry
         self._routes = Routes()
 
-    def _parse_address(self, address: str) -> Address:
-        return parse_address(address)
+    def _parse_addresses(self, addresses: str | Sequence[str]) -> list[Address]:
+        return [parse_address(address) for address in list_addresses(addresses)]
 
     def _init_from(self, other: "Caller") -> None:
         """Takes the place of `__init__` in a wrapper that shares the connections, token and options of `other`."""
@@ -134,13 +134,16 @@ class Caller:
             return self._link.use_token(token)
 
     @contextmanager
-    def _attempt(self, request: Message, *, is_exclusive: bool = False) -> Iterator[tuple[grpc.Channel, Headers]]:
+    def _attempt(
+        self, request: Message, failures: int, *, is_exclusive: bool = False
+    ) -> Iterator[Attempt[grpc.Channel]]:
         """Provides the channel and headers for one attempt, and converts its gRPC errors to `RazzError`."""
-        lease = self._link.acquire(self._authorize(), is_exclusive=is_exclusive)
+        table_id = self._routes.table_of(request)
+        attempt = self._link.acquire(self._authorize(), table_id, failures, is_exclusive=is_exclusive)
         try:
-            yield lease.channel, lease.headers + self._routes.headers(request)
+            yield attempt
         except (grpc.RpcError, RazzError) as cause:
-            error = self._link.fail(lease, cause)
+            error = self._link.fail(attempt, cause)
             raise error from error.__cause__
         except ValueError:
             # gRPC raises ValueError if another thread has just closed the channel.
@@ -148,8 +151,8 @@ class Caller:
                 raise cancelled() from None
             raise
         finally:
-            if self._link.release(lease):
-                close_channel(lease.channel)
+            if self._link.release(attempt):
+                close_channel(attempt.channel)
 
     def _pause(self, error: RazzError, delay: float | None, stop: Event) -> None:
         """Waits `delay` seconds before a retry, or raises `error` if `delay` is None."""
@@ -173,7 +176,7 @@ class Caller:
             while True:
                 try:
                     self._read_wallet(state)
-                    return self._send(path, state.request, response, state.deadline)
+                    return self._send(path, state.request, response, state)
                 except RazzError as error:
                     delay = state.resend_after(error, monotonic())
                     if delay is None:
@@ -184,14 +187,15 @@ class Caller:
     def _read_wallet(self, state: CallState) -> None:
         """Reads the wallet if the call is a withdrawal that needs its `seq`."""
         if state.withdrawal and (request := state.withdrawal.wallet_request()):
-            state.withdrawal.on_wallet(self._send(GET_WALLET, request, GetWalletResponse, state.deadline).wallet)
+            state.withdrawal.on_wallet(self._send(GET_WALLET, request, GetWalletResponse, state).wallet)
 
-    def _send(self, path: str, request: Message, response: type[M], deadline: float) -> M:
+    def _send(self, path: str, request: Message, response: type[M], state: CallState) -> M:
         """Sends a unary call once, without retrying."""
         added = read_headers(self._options.headers)
-        with self._attempt(request) as (channel, headers):
-            send = channel.unary_unary(path, type(request).SerializeToString, response.FromString)
-            return self._received(send(request, timeout=deadline - monotonic(), metadata=headers + added))
+        with self._attempt(request, state.failures) as attempt:
+            send = attempt.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
+            answer = send(request, timeout=state.deadline - monotonic(), metadata=attempt.headers + added)
+            return self._received(attempt, answer)
 
     def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> Iterator[M]:
         state = ListState(request)
@@ -222,14 +226,14 @@ class Caller:
 
     def _read(self, state: StreamState, response: type[M], stop: Cancellation) -> Generator[M, None, None]:
         """Opens the stream once and yields its messages, without retrying."""
-        with self._open_reader(state, response) as reader, closing(reader):
+        with self._open_reader(state, response) as (attempt, reader), closing(reader):
             stop.reader = reader
 
             try:
                 while not stop.is_set():
                     if (message := reader.receive(state.silence)) is None:
                         return
-                    yield self._received(message)
+                    yield self._received(attempt, message)
             except (grpc.RpcError, ValueError):
                 # gRPC raises ValueError if `stop` closed the channel before the call began.
                 if not stop.is_set():
@@ -239,28 +243,28 @@ class Caller:
         raise cancelled()
 
     @contextmanager
-    def _open_reader(self, state: StreamState, response: type[M]) -> Iterator[Reader]:
+    def _open_reader(self, state: StreamState, response: type[M]) -> Iterator[tuple[Attempt[grpc.Channel], Reader]]:
         """Starts one attempt of a stream in such a way that another thread can cancel it."""
         added = read_headers(self._options.headers)
 
-        def start(channel: grpc.Channel, headers: Headers) -> Any:
-            send = channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
-            return send(state.request, metadata=headers + added)
+        def start(attempt: Attempt[grpc.Channel]) -> Any:
+            send = attempt.channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
+            return send(state.request, metadata=attempt.headers + added)
 
-        with self._attempt(state.request) as (channel, headers):
-            call = start(channel, headers)
+        with self._attempt(state.request, state.failures) as attempt:
+            call = start(attempt)
             if hasattr(call, "cancel"):
-                yield Reader(call, call.cancel)
+                yield attempt, Reader(call, call.cancel)
                 return
             del call
 
         # OpenTelemetry returns a generator instead of the call, and sends nothing before the first read. Only closing
         # the channel can interrupt such a read, so the stream needs a channel of its own.
-        with self._attempt(state.request, is_exclusive=True) as (channel, headers):
-            yield Reader(start(channel, headers), lambda: close_channel(channel))
+        with self._attempt(state.request, state.failures, is_exclusive=True) as attempt:
+            yield attempt, Reader(start(attempt), lambda: close_channel(attempt.channel))
 
-    def _received(self, message: M) -> M:
-        self._link.remedies.on_response()
+    def _received(self, attempt: Attempt[grpc.Channel], message: M) -> M:
+        attempt.connection.endpoint.remedies.on_response()
         self._routes.learn(message)
         return message
 

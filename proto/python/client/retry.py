@@ -18,6 +18,7 @@ class Backoff:
         self._can_renew_token = can_renew_token
         self._has_renewed = False
         self._delay = FIRST_DELAY
+        self.failures = 0
 
     def after(self, error: RazzError) -> float | None:
         """Returns the seconds to wait before retrying, or None to give up."""
@@ -32,6 +33,7 @@ class Backoff:
         if error.reason and error.code not in TRANSIENT:
             return None
 
+        self.failures += 1
         delay = self._delay
         self._delay = min(delay * 2, MAX_DELAY)
         # Add jitter, so that clients do not all retry together after a dealer restarts.

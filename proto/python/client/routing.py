@@ -1,4 +1,4 @@
-"""Sets the `razz-table` header, which lets a load balancer route all calls for a table to the same dealer."""
+"""Finds the table of a request, so that the client or a load balancer can send all its calls to the same dealer."""
 
 import re
 from collections import OrderedDict
@@ -10,7 +10,6 @@ from typing import Any
 from google.protobuf.message import Message
 
 from ..watch_service_pb2 import WatchTableResponse
-from .link import Headers
 
 MAX_HANDS = 10_000
 UUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
@@ -24,7 +23,7 @@ class Routes:
         self._tables: OrderedDict[str, str] = OrderedDict()
         self._lock = Lock()
 
-    def headers(self, request: Message) -> Headers:
+    def table_of(self, request: Message) -> str | None:
         request_filter = getattr(request, "filter", None)
         table_id = getattr(request, "table_id", "") or getattr(request_filter, "table_id", "")
         hand_id = getattr(request, "hand_id", "").lower()
@@ -33,10 +32,8 @@ class Routes:
                 self._tables.move_to_end(hand_id)
                 table_id = self._tables[hand_id]
 
-        # Omit the header for a malformed ID, which may be illegal in a header. The dealer then reports the invalid ID.
-        if not UUID.fullmatch(table_id.lower()):
-            return ()
-        return (("razz-table", table_id.lower()),)
+        # A malformed ID may be illegal in a header. The dealer then reports the invalid ID.
+        return table_id.lower() if UUID.fullmatch(table_id.lower()) else None
 
     def learn(self, response: Message) -> None:
         """Remembers the table of each hand in a response."""

@@ -40,6 +40,11 @@ class CallState:
         # The message that each attempt sends.
         self.request: Message = self.withdrawal.request if self.withdrawal else request
 
+    @property
+    def failures(self) -> int:
+        """The number of attempts that have failed in a row."""
+        return self._backoff.failures
+
     def resend_after(self, error: RazzError, now: float) -> float | None:
         """Returns the seconds to wait before resending a withdrawal, or None if the error is one for the caller."""
         delay = self.withdrawal.resend_after(error) if self.withdrawal else None
@@ -87,6 +92,11 @@ class StreamState:
         self._can_repeat = True
         # The latest chunk of an export, if the reader does not have it yet.
         self._held: list[Any] = []
+
+    @property
+    def failures(self) -> int:
+        """The number of attempts that have failed in a row."""
+        return self._backoff.failures
 
     def on_message(self, message: Any) -> list[Any]:
         if self._name != "ExportHands":

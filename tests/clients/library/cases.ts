@@ -161,9 +161,9 @@ const cases: Cases = {
       [() => create({ stakes: { small_bet: 2n } }), 'settings.stakes: "small_bet" is unknown'],
       [() => create({ stakes: 20 }), "settings.stakes: expected {"],
       [() => create({ rake: { none: "false" } }), "expected true or false"],
-      [() => create({ rules: { preset: "FULL_TILT" } }), "a member of RulesPreset"],
+      [() => create({ rules: { preset: "FULL_HOUSE" } }), "a member of RulesPreset"],
       [() => create({ tournament: { levels: [{ typo: 1 }] } }), 'levels[0]: "typo"'],
-      [() => direct.each.listHands({ filter: { startTime: new Date() } } as object), "timestampFromDate(date)"],
+      [() => direct.each.listHands({ filter: { startTime: "today" } } as object), "filter.startTime"],
       [() => direct.watchLog({}, { resumeToken: "a" } as object), "resumeToken belongs in the request"],
       [() => connect("direct", { timeout: 5 } as object), '"timeout" is unknown'],
     ];

@@ -1,6 +1,6 @@
 // The library's JSON is that of the dealer's JSON calls.
 
-import { deepEqual, equal, throws } from "node:assert/strict";
+import { deepEqual, equal, rejects, throws } from "node:assert/strict";
 import { test } from "node:test";
 import { create, type DescMessage, type DescMethod } from "@bufbuild/protobuf";
 import * as razz from "razz-dealer";
@@ -13,6 +13,23 @@ test("every kind of message survives a round trip", () => {
   }
   const deposit = create(razz.DepositRequestSchema, { amount: 2n ** 63n - 1n });
   deepEqual(razz.fromJson(razz.DepositRequestSchema, razz.toJson(deposit)), deposit);
+});
+
+test("a request takes a Date, and the names of enum values that toJson writes", async (t) => {
+  const { client, close } = await razz.startSandbox();
+  t.after(close);
+  const [tableId, startTime] = [crypto.randomUUID(), new Date("2031-05-06T07:08:09.250Z")];
+  const { preset } = razz.toJson(create(razz.HouseRulesSchema, { preset: razz.RulesPreset.FULL_TILT })) as {
+    preset: "RULES_PRESET_FULL_TILT";
+  };
+  const tournament = { startTime, levels: [{ stakes: { smallBet: 20n } }] };
+  const settings = { currency: "cup", rules: { preset }, timeToAct: { seconds: 30n }, tournament };
+
+  const created = (await client.createTable({ tableId, settings })).table?.settings;
+
+  equal(created?.rules?.preset, razz.RulesPreset.FULL_TILT);
+  deepEqual(created?.tournament?.startTime, razz.timestampFromDate(startTime));
+  await rejects(async () => client.listHands({ filter: { startTime: new Date("no date") } }), /filter.startTime/);
 });
 
 test("bad input is refused", () => {

@@ -125,6 +125,8 @@ const cut = (request: object, options?: object) => {
 const ARGUMENTS: [mistake: () => unknown, advice: RegExp][] = [
   [() => call({}, { address: https, token }), /address: expected a string.*second argument/],
   [() => call({}, 1n), /address: expected a string/],
+  [() => call({}, []), /list of addresses is empty/],
+  [() => call({}, [addresses.plain, "nowhere"]), /address must be HOST:PORT/],
   [() => call({}, token), /address must be HOST:PORT/],
   [() => call({}, `https://shop:${token}@127.0.0.1:65536`), /address must be HOST:PORT/],
   [() => connect(`https://shop:${token}@${addresses.tls}`, {}, web), /no user or password/],

@@ -149,6 +149,8 @@ class Mistakes(unittest.TestCase):
             (lambda: call(("127.0.0.1", 1)), "address: expected a str with HOST:PORT"),
             (lambda: call(urlparse(https)), "address: expected a str with HOST:PORT"),
             (lambda: call(https.encode()), "address: expected a str with HOST:PORT"),
+            (lambda: call([]), "list of addresses is empty"),
+            (lambda: call([ADDRESSES["plain"], "nowhere"]), "address must be HOST:PORT"),
             (lambda: call(TOKEN), "address must be HOST:PORT"),
             (lambda: call(f"https://shop:{TOKEN}@127.0.0.1:1"), "address must be HOST:PORT"),
             (lambda: self.client("127.0.0.1:65536"), "address must be HOST:PORT"),

@@ -4,7 +4,7 @@ import argparse
 import re
 import sys
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from copy import copy
 from functools import partial
@@ -18,7 +18,7 @@ from google.protobuf.message import Message
 
 from ...log_entry_pb2 import WatchLogResponse
 from ...wallet_service_pb2 import DepositRequest, WithdrawRequest
-from ..address import Address, check_address_type, parse_address
+from ..address import Address, list_addresses, parse_address
 from ..calls import M
 from ..errors import RazzError
 from ..methods import Client
@@ -72,16 +72,24 @@ class Dealer(Client):
     """
 
     def __init__(
-        self, address: str, *, token: Callable[[], str] | None = None, tls: grpc.ChannelCredentials | None = None
+        self,
+        address: str | Sequence[str],
+        *,
+        token: Callable[[], str] | None = None,
+        tls: grpc.ChannelCredentials | None = None,
     ) -> None:
         """Creates a client. `address` may also be a gRPC target, such as `ipv4:10.0.0.1:50051,10.0.0.2:50051`."""
         self._bare_scheme = "https" if tls else None
         super().__init__(address, token=token, tls=tls, timeout=ATTEMPT_SECONDS, on_retry=renew_token_only)
 
-    def _parse_address(self, address: str) -> Address:
-        check_address_type(address)
-        if not re.match("https?://", address):
-            return Address(address, self._bare_scheme)
+    def _parse_addresses(self, addresses: str | Sequence[str]) -> list[Address]:
+        # A gRPC target has commas of its own.
+        is_target = isinstance(addresses, str) and SCHEME.match(re.sub("^https?://", "", addresses))
+        return [self._parse_target(each) for each in ([str(addresses)] if is_target else list_addresses(addresses))]
+
+    def _parse_target(self, address: str) -> Address:
+        if not re.match("https?://", address.strip()):
+            return Address(address.strip(), self._bare_scheme)
 
         scheme, _, target = address.partition("://")
         return Address(target, scheme) if SCHEME.match(target) else parse_address(address)
@@ -169,7 +177,8 @@ class TournamentDealer(Dealer):
 def add_access_options(parser: argparse.ArgumentParser) -> None:
     """Adds the address argument and the access options that `connect` reads."""
     parser.add_argument("address", help="the dealer, as in 127.0.0.1:50051, or https://HOST:PORT for TLS. With a "
-                        "token, an address beyond loopback means TLS unless it begins with http://")
+                        "token, an address beyond loopback means TLS unless it begins with http://. Separate several "
+                        "dealers with commas")
     group = parser.add_argument_group("access")
     group.add_argument("--token-file", type=Path, metavar="FILE", help="a token with the roles platform and cashier")
     group.add_argument("--ca", type=Path, metavar="FILE", help="use TLS, and trust the authorities in this PEM file")
@@ -203,8 +212,8 @@ def connect(args: argparse.Namespace, *, tournament: str = "") -> Dealer:
         dealer = Dealer(args.address, token=token, tls=tls)
 
     # Make connection errors name the command's options instead of the library's.
-    remedies = dealer._link.remedies
-    remedies.tls_option = "--ca"
-    remedies.ca_option = "--ca FILE"
-    remedies.certificate_option = "--certificate FILE --certificate-key FILE"
+    for endpoint in dealer._link.endpoints.all:
+        endpoint.remedies.tls_option = "--ca"
+        endpoint.remedies.ca_option = "--ca FILE"
+        endpoint.remedies.certificate_option = "--certificate FILE --certificate-key FILE"
     return dealer
