@@ -49,7 +49,7 @@ class Game:
     db: sqlite3.Connection
     dealer: razz.Client
     name: str
-    choose: Callable[[razz.Hand], "razz.ActionType.ValueType"]
+    choose: Callable[[razz.Hand], "razz.ActionType.ValueType | None"]
 
     def play_round(self, number: int, settings: razz.TableSettings, hands: int) -> razz.Table:
         """Plays or resumes a round, and returns its closed table. A finished round is not played again."""
@@ -123,9 +123,14 @@ class Game:
                 is_away = any(player.away for player in update.table.players if player.seat == hand.turn.seat)
                 if hand.HasField("turn") and not is_away and last_turn != (hand.hand_id, hand.seq):
                     last_turn = (hand.hand_id, hand.seq)
-                    with tolerate(*TURN_IS_OVER):
-                        self.dealer.act(hand_id=hand.hand_id, player_id=hand.turn.player_id,
-                                        expected_seq=hand.seq, action=self.choose(hand))
+                    self.take_turn(hand)
+
+    def take_turn(self, hand: razz.Hand) -> None:
+        """Sends the player's action. If they have not answered, the dealer acts for them when their time is up."""
+        if action := self.choose(hand):
+            with tolerate(*TURN_IS_OVER):
+                player = hand.turn.player_id
+                self.dealer.act(hand_id=hand.hand_id, player_id=player, expected_seq=hand.seq, action=action)
 
     def save_result(self, table_id: str) -> None:
         """Closes the table, and adds each player's cash-out minus their buy-in to their held chips."""
@@ -182,9 +187,11 @@ def main() -> None:
     parser.add_argument("game", help="the game's name: a new game gets three bots with 1,000 chips each")
     parser.add_argument("round", type=int, help="the round's number")
     parser.add_argument("--tournament", action="store_true", help="play with tournament rules and no rake")
+    parser.add_argument("--token-file", metavar="FILE", help="a token with the roles platform and cashier")
     args = parser.parse_args()
 
-    with razz.Client(args.address) as dealer, closing(sqlite3.connect(args.database)) as db:
+    read_token = (lambda: razz.read_text(args.token_file)) if args.token_file else None
+    with razz.Client(args.address, token=read_token) as dealer, closing(sqlite3.connect(args.database)) as db:
         db.executescript(SCHEMA)
         bots = [(args.game, player, seat) for seat, player in enumerate(["ann", "bob", "cat"], 1)]
         with db:

@@ -69,7 +69,7 @@ class Host:
             self.changed.set()
 
             try:
-                await self.dealer.leave_seat(table_id=self.table_id, player_id=player, play_on=True)
+                await self.dealer.leave_seat(table_id=self.table_id, player_id=player, play_on=True, cancellable=True)
             except razz.RazzError as error:
                 if error.reason != "NOT_SEATED":
                     raise

@@ -51,6 +51,9 @@ async def main(address: str, players: list[str], port: int) -> None:
         for player in players:
             await dealer.deposit(player_id=player, currency=CURRENCY, amount=1000, request_id="example-chips")
 
+        # From now on, the players' clocks wait whenever this process is down.
+        await dealer.keep_lease()
+
         lobby = Lobby(dealer, pause=3)
         logins = {f"/{secrets.token_urlsafe(16)}": player for player in players}
         async with listen(lobby, logins, port) as server:
@@ -62,7 +65,7 @@ async def main(address: str, players: list[str], port: int) -> None:
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("address", help="the dealer's HOST:PORT; set RAZZ_TOKEN_FILE if it needs a token")
+    parser.add_argument("address", help="each dealer's HOST:PORT, with commas; set RAZZ_TOKEN_FILE for a token")
     parser.add_argument("players", nargs="+", help="the ids of the players who may log in")
     parser.add_argument("--port", type=int, default=0, help="the WebSocket port (default: any free one)")
     args = parser.parse_args()

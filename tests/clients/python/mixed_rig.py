@@ -108,6 +108,7 @@ class Platform:
             self.settings.rake.step = 5
 
         self.plays_to_showdown = False
+        self.is_silent = False
         self.may_crash = True
         self.crashes: set[Point] = set()
         self.asked: list[tuple[str, razz.Hand]] = []
@@ -154,10 +155,12 @@ class Platform:
             self.crashes.add(point)
             raise Crash
 
-    def choose(self, hand: razz.Hand) -> "razz.ActionType.ValueType":
+    def choose(self, hand: razz.Hand) -> "razz.ActionType.ValueType | None":
         """Ann checks or calls. The others fold to keep the hands short, unless the test wants a showdown."""
         player = hand.turn.player_id.removeprefix(self.id(""))
         self.asked.append((player, hand))
+        if self.is_silent:
+            return None
         if player == "ann" or self.plays_to_showdown:
             return mixed.check_or_call(hand)
         return hand.turn.legal_actions[0].action

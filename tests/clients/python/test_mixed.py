@@ -247,6 +247,16 @@ class CashGame(Scene):
 
         self.assert_books()
 
+    def test_the_dealer_acts_for_players_who_give_no_answer(self) -> None:
+        platform = self.start()
+        platform.is_silent, platform.may_crash = True, False
+        platform.settings.time_to_act.FromSeconds(1)
+
+        table = platform.play(1)
+
+        self.assertEqual(len(self.hands(table.table_id)), 1)
+        self.assert_books()
+
 
 class Tournament(CashGame):
     is_tournament = True
