@@ -3,6 +3,7 @@
 import re
 import shlex
 import shutil
+import sys
 import time
 import unittest
 from contextlib import ExitStack
@@ -96,9 +97,18 @@ class Steps(unittest.TestCase):
         self.assertEqual(self.balances("rita"), dict.fromkeys(LOSSES, STACK))
         # The close has cashed Ann out in the default currency. Her stack in the other one is still at the table.
         self.assertEqual(self.balances("ann"), LOSSES | {"": STACK})
-        self.assertCountEqual(re.findall(r"\b(ann|rita)\b", payments), len(LOSSES) * ["ann", "rita"], payments)
+        self.assertEqual(self.balances("house"), dict.fromkeys(LOSSES, 0))
+        self.assertEqual(len(re.findall(r"\brita\b", payments)), len(LOSSES), payments)
+        self.assertEqual(len(re.findall(r"\brefund\b", payments)), len(LOSSES), payments)
         with self.assertRaisesRegex(razz.RazzError, "PLAYER_SUSPENDED"):
             self.client.withdraw(player_id="rita", amount=STACK)
+
+    def test_the_mixed_game_takes_a_token(self):
+        issue = "tokens", "issue", "--key=tokens.pem", "--name=horse", "--role=platform", "--role=cashier"
+        (self.dealer.folder / "horse.token").write_text(self.dealer.run(PROGRAM, *issue))
+        arguments = self.dealer.address, "horse.db", "friday", "1", "--token-file=horse.token"
+
+        self.assertIn("8 hands", self.dealer.run(sys.executable, "-B", str(DOCS / "examples/mixed.py"), *arguments))
 
     def test_the_steps_for_an_erasure_list_a_seat_in_a_named_currency(self):
         table_id = self.new_table("eur", "u17")

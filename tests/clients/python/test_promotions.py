@@ -1,0 +1,93 @@
+"""Runs the code of docs/api/promotions.md as printed, on a bad beat in a sandbox."""
+
+import os
+import re
+import shlex
+import subprocess
+import time
+import unittest
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from uuid import uuid4
+
+import razz.dealer.v1 as razz
+
+PAGE = (Path(__file__).resolve().parents[3] / "docs/api/promotions.md").read_text(encoding="utf-8")
+CARDS = {"ann": "As 2s 3s 4s 5s Ks Qs", "bob": "2h 3h 4h 5h 6h Kh Qh", "cat": "Ad 2d 3d 4d 7d Kd Qd"}
+DEADLINE_SECONDS = 120
+
+
+def code(language):
+    return "\n".join(re.findall(rf"(?ms)^```{language}\n(.*?)^```$", PAGE))
+
+
+class Promotions(unittest.TestCase):
+    def setUp(self):
+        self.sandbox = self.enterContext(razz.Sandbox())
+        self.dealer, self.page = self.sandbox.client, {}
+        exec(code("python"), self.page)
+
+        # All three go all-in, so the pot of 600 pays 60 in rake.
+        table = str(uuid4())
+        settings = razz.TableSettings(
+            stakes={"small_bet": 100}, rake={"amount": 1, "step": 10}, rules={"preset": razz.RULES_PRESET_FULL_TILT}
+        )
+        self.dealer.create_table(table_id=table, settings=settings)
+        for seat, player in enumerate(CARDS, 1):
+            self.dealer.deposit(player_id=player, amount=200)
+            self.dealer.take_seat(table_id=table, player_id=player, seat=seat, buy_in=200)
+        seats = [razz.ScriptedSeat(seat=seat, cards=cards.split()) for seat, cards in enumerate(CARDS.values(), 1)]
+        self.dealer.script_hand(table_id=table, hand_number=1, seats=seats)
+        hand = self.dealer.deal(table_id=table, hand_number=1).hand
+        while hand.HasField("turn"):
+            player, action = hand.turn.player_id, hand.turn.legal_actions[-1].action
+            hand = self.dealer.act(hand_id=hand.hand_id, player_id=player, expected_seq=hand.seq, action=action).hand
+
+    def balances(self):
+        return [self.dealer.get_wallet(player_id=player).wallet.balance for player in [*CARDS, "house"]]
+
+    def test_rakeback_is_paid_once_and_is_no_deposit(self):
+        deadline = time.monotonic() + DEADLINE_SECONDS
+        while self.dealer.list_results().hand_count == 0 or self.dealer.list_results().coverage.pending_count:
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)
+
+        yesterday = datetime.now(UTC) - timedelta(days=1)
+        self.page["pay_rakeback"](self.dealer, yesterday.date())
+        while self.dealer.list_results().coverage.pending_count:
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.05)
+        self.page["pay_rakeback"](self.dealer, yesterday)
+
+        self.assertEqual(self.balances(), [6, 6, 6, 60 - 18])
+        self.assertEqual(self.dealer.get_books().deposits, 600)
+
+    def test_only_the_six_low_that_lost_is_paid(self):
+        self.dealer.deposit(player_id="house", amount=2000)
+        with self.dealer.watch_log() as stream:
+            hand = next(entry.hand for message in stream for entry in message.entries if entry.HasField("hand"))
+
+        for _ in range(2):
+            self.page["pay_bad_beats"](self.dealer, hand)
+
+        self.assertEqual([player.low_rank for player in hand.players], [1, 6, 7])
+        self.assertEqual(self.balances(), [0, 500, 0, 1500])
+
+    def test_the_regulator_can_verify_the_files(self):
+        folder = Path(self.enterContext(TemporaryDirectory()))
+        (folder / "tlog.key.pub").write_text(self.dealer.get_checkpoint().verifier_keys[0])
+        program = shlex.quote(os.path.realpath(os.environ["RAZZ_DEALER"]))
+        # The hand is of today, or of yesterday if midnight has just passed.
+        commands = code("sh").replace("--day yesterday", f"--from yesterday --connect {self.sandbox.address}")
+        script = f'razz-dealer() {{ {program} "$@"; }}\n{commands}'
+
+        ended = subprocess.run(["bash", "-euc", script], cwd=folder, capture_output=True, text=True, check=False)
+
+        self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
+        self.assertIn("1 written", ended.stdout)
+        self.assertEqual(len(list((folder / "request-17").glob("*.open.json"))), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
