@@ -41,7 +41,8 @@ def list_addresses(addresses: str | Sequence[str]) -> list[str]:
     """Returns the addresses in a list, or in a text with commas between them."""
     if isinstance(addresses, str):
         return addresses.split(",")
-    if not isinstance(addresses, list | tuple) or not all(isinstance(each, str) for each in addresses):
+    # The result of `urlparse` is a subclass of tuple.
+    if type(addresses) not in (list, tuple) or not all(isinstance(each, str) for each in addresses):
         raise wrong_type("address", "a str with HOST:PORT or https://HOST:PORT, or a list of them", addresses)
     if not addresses:
         raise ValueError("the list of addresses is empty. Give it each dealer's HOST:PORT, such as 127.0.0.1:50051")
