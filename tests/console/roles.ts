@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { all, Visitor, withQuery } from "./support/http.js";
-import { test } from "./support/process.js";
+import { eventually, test } from "./support/process.js";
 import { Room } from "./support/room.js";
 import { commands, EVERYBODY, FORMS, pages, READERS } from "./support/routes.js";
 
@@ -23,8 +23,19 @@ test("each role gets its pages, is offered its forms, and finds no link that it 
   await room.api.pauseTournament({ tableId: paused, reason: "dinner" });
   await room.api.suspendPlayer({ playerId: "bob", reason: "a chargeback" });
   const tournaments = { [`/tables/${running}`]: READERS, [`/tables/${paused}`]: READERS };
+
+  // Only a room whose lease has lapsed offers to end it.
+  await room.api.renewLease();
+  const owner = await room.visitor("owner");
+  await eventually(async () => assert.match(await owner.page(`/tables/${hand.tableId}`), /has not renewed its lease/));
+  const duringLapse: Record<string, string[]> = {};
   for (const name of EVERYBODY) {
-    const [visitor, links] = [await room.visitor(name), new Set<string>()];
+    duringLapse[name] = all(await (await room.visitor(name)).page("/"), /href="(\/do\/end-lease[^"#]*)/g);
+  }
+  await room.api.endLease();
+
+  for (const name of EVERYBODY) {
+    const [visitor, links] = [await room.visitor(name), new Set(duringLapse[name])];
     for (const [path, allowed] of Object.entries({ ...pages(hand), ...tournaments })) {
       for (const url of [path, withQuery(path, { as_player: "bob", role: "operator" })]) {
         const { status, body } = await visitor.get(url);

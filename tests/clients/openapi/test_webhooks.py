@@ -105,6 +105,8 @@ class Webhooks(unittest.TestCase):
         Game(api, CASH | {"timeToAct": "0.1s", "dealAfter": "0.1s"})
         for call in ("PauseTournament", "Cut"):
             api.call(call, example(api, call))
+        for kind in ("TRANSFER_TYPE_BONUS", "TRANSFER_TYPE_REFUND"):
+            api.call("PayFromHouse", example(api, "PayFromHouse") | {"type": kind})
         change_seats(api, connect)
         lose_all_chips(api)
 

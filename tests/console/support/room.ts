@@ -158,6 +158,7 @@ export class Room {
       const { table } = await this.api.getTable({ tableId });
       state.push(`${tableId} ${table?.seq} ${table?.hand?.handNumber} ${table?.hand?.seq}`);
     }
+    state.push(`lease renewed at ${(await this.api.getServerInfo()).leaseRenewTime?.seconds}`);
     return [...state, `${(await this.api.listStaffRecords()).records[0]?.number} staff records`];
   }
 }
