@@ -35,7 +35,7 @@ def caller_name(actor):
 
 def transfer_row(transfer):
     kind = "seizure" if transfer["seized"] else transfer["type"].removeprefix("TRANSFER_TYPE_").lower()
-    sign = -1 if kind in ("withdrawal", "seizure", "buy_in") else 1
+    sign = -1 if kind in ("withdrawal", "seizure", "buy_in") or transfer["paidPlayerId"] else 1
     return {
         "player_id": transfer["playerId"],
         "currency": transfer["currency"],

@@ -77,6 +77,9 @@ def make_payments(dealer):
         wallet = {"player_id": "eve", "currency": currency}
         dealer.change("WalletService/Deposit", amount=10**14, reference="Überweisung 17", **wallet)
         dealer.change("WalletService/Withdraw", amount=300, reference="seizure", **wallet)
+        dealer.change("WalletService/Deposit", player_id="house", amount=70, currency=currency)
+        dealer.change("WalletService/PayFromHouse", amount=30, type="TRANSFER_TYPE_BONUS", reference="week 7", **wallet)
+        dealer.change("WalletService/PayFromHouse", amount=40, type="TRANSFER_TYPE_REFUND", **wallet)
 
     dealer.command("suspend", "eve", "--reason=fraud")
     dealer.command("seize", "eve", "300", "--reason=fraud", "--request-id=first")

@@ -50,8 +50,10 @@ class KnownRecords(TestCase):
 
     def test_views_know_every_kind_of_transfer(self):
         kinds = field_numbers(re.search(r"oneof kind \{(.*?)\}", MESSAGES["Transfer"], re.DOTALL)[1])
+        # The views name both sides of a payment from the house by its purpose.
+        types = kinds.keys() - {"from_house", "to_player"} | {"bonus", "refund", "seizure"}
 
-        self.assertCountEqual(played_room().values("SELECT DISTINCT type FROM transfers"), [*kinds, "seizure"])
+        self.assertCountEqual(played_room().values("SELECT DISTINCT type FROM transfers"), types)
 
     def test_field_numbers_are_those_of_the_protos(self):
         names = set(re.findall(r"'([A-Z]\w+)\.(\w+)'", VIEWS.read_text()))
