@@ -68,7 +68,7 @@ async fn renewals_have_no_rate_limit() {
 async fn flood_of_calls_causes_no_lapse() {
     let db = TestDb::postgres().await;
     let TestDb::Postgres(fleet) = &db else { unreachable!() };
-    let dealer = fleet.serve_with(&db.dealer_url(), &["--platform-rate", "0", "--platform-calls", "0"]);
+    let dealer = fleet.serve_with(&db.dealer_url(), &["--platform-rate", "0", "--platform-calls", "9999"]);
     let mut gateway = dealer.client().await;
     renew(&mut gateway).await;
 
