@@ -8,6 +8,7 @@ mod access;
 mod convert;
 pub(crate) mod echo;
 mod in_process;
+mod json;
 mod layers;
 mod methods;
 mod net;
@@ -25,7 +26,7 @@ pub(crate) use convert::{
 };
 pub(crate) use in_process::serve_in_process;
 pub(crate) use internal::*;
-pub(crate) use layers::connect::json::read::{Members as JsonMembers, read_members as read_json_members};
+pub(crate) use layers::connect::read_json::{Members as JsonMembers, read_members as read_json_members};
 pub use layers::limits::{Allowance, Allowances};
 pub(crate) use net::admission::max_connections_for;
 pub use net::tls::TlsFiles;

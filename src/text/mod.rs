@@ -98,6 +98,10 @@ pub(crate) fn escape_csv(text: &str) -> String {
 
 /// Escapes unsafe characters inside the strings of a JSON document. The document still parses to the same value.
 pub(crate) fn escape_json(json: &str) -> Cow<'_, str> {
+    // Most JSON is plain ASCII, and this check is much faster than decoding each character.
+    if json.is_ascii() && !json.contains('\u{7f}') {
+        return Cow::Borrowed(json);
+    }
     // Skip characters below U+0020: inside strings they are already escaped, and outside they are whitespace.
     escape_chars(json, |_, letter| letter > ' ' && is_unsafe_to_print(letter), push_json_escape)
 }

@@ -14,7 +14,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ("src/audit", &["data", "context", "checks", "replay", "run", "entry state"]),
     ("src/engine", &["values", "rules", "pots", "hand", "table view"]),
     ("src/grpc", &[
-        "methods", "net", "convert", "status", "access", "layers", "services", "in_process server site", "echo",
+        "json methods", "net", "convert", "status", "access", "layers", "services", "in_process server site", "echo",
     ]),
     ("src/console", &[
         "Access Console http steps verify", "assets context guard", "html suggestions", "cases layout", "forms pages",
@@ -35,7 +35,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
-        "catch_up deck_keys lease log reports row_audit staff stamps store tournaments wallet_lists webhooks",
+        "bulk_audit catch_up deck_keys lease log reports row_audit staff stamps store tournaments wallet_lists webhooks",
     ]),
 ];
 

@@ -1,9 +1,6 @@
 //! Formats hands as text for `ExportHands`, and encodes the resume tokens of exports.
 
-use std::sync::LazyLock;
-
 use prost::Message;
-use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use sha2::{Digest, Sha256};
 
 use super::fields::{BadRequest, invalid_field};
@@ -11,6 +8,7 @@ use super::history::{hand_history, history_with_actors};
 use super::pages::{decode_token, encode_token};
 use crate::dealer::{ExportedHand, HandHistory};
 use crate::engine::{Currencies, Viewer};
+use crate::grpc::json::write::JsonWriter;
 use crate::history::{EndedHand, csv, phh, pokerstars};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
@@ -109,18 +107,12 @@ pub fn ended_hand(history: HandHistory, viewer: &Viewer) -> Option<EndedHand> {
     })
 }
 
-static HISTORY_DESCRIPTOR: LazyLock<Option<MessageDescriptor>> = LazyLock::new(|| {
-    let pool = DescriptorPool::decode(pb::FILE_DESCRIPTOR_SET).ok()?;
-    pool.get_message_by_name("razz.dealer.v1.GetHandHistoryResponse")
-});
-
 /// Serialises a hand history as one line of proto3 JSON.
 fn history_to_json_line(history: &pb::GetHandHistoryResponse) -> Option<String> {
-    let message = DynamicMessage::decode(HISTORY_DESCRIPTOR.clone()?, history.encode_to_vec().as_slice()).ok()?;
-    let mut json = serde_json::Serializer::new(Vec::new());
-    message.serialize_with_options(&mut json, &SerializeOptions::new()).ok()?;
-    let json = String::from_utf8(json.into_inner()).ok()?;
-    Some(format!("{}\n", text::escape_json(&json)))
+    let json =
+        JsonWriter::write_without_zero_values("razz.dealer.v1.GetHandHistoryResponse", history.encode_to_vec().into())
+            .ok()?;
+    Some([&text::escape_json(&json), "\n"].concat())
 }
 
 /// The position that an export has reached.

@@ -22,9 +22,9 @@ use tonic::{Code, Status};
 use tower::ServiceExt;
 
 use super::budget::{MESSAGE_HEADER_BYTES, read_to_end};
-use super::connect::json::{find_method, read};
-use super::connect::{Codec, Format};
+use super::connect::{Codec, Format, read_json};
 use super::gzip::{GzipError, Inflater};
+use crate::grpc::json::find_method;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::{Budget, MAX_REQUEST_BYTES};
 use crate::grpc::net::peer::Peer;
@@ -161,7 +161,8 @@ impl MessageDecoder {
         let message = inflated.as_deref().unwrap_or(message);
         self.room = self.room.checked_sub(message.len()).ok_or_else(status::request_too_long)?;
         let resume_token = self.resume_token.take().filter(|token| !token.is_empty());
-        let parsed = self.json_type.as_ref().map(|json| read::to_proto(json, message, resume_token)).transpose()?;
+        let parsed =
+            self.json_type.as_ref().map(|json| read_json::to_proto(json, message, resume_token)).transpose()?;
         let message = parsed.as_deref().unwrap_or(message);
         let header: [u8; MESSAGE_HEADER_BYTES] = super::connect::frame_header(0, message.len());
         Ok([&header[..], message].concat().into())

@@ -22,7 +22,7 @@ use super::cors::is_grpc_web;
 use super::observe::header_text;
 use crate::grpc::methods::Kind;
 use crate::grpc::net::BoxFuture;
-use crate::grpc::{methods, status};
+use crate::grpc::{json, methods, status};
 use crate::telemetry;
 
 const JSON_IS_OFF: &str = "this is a gRPC service: use a gRPC client over HTTP/2, or start the dealer with --http-json \
@@ -89,7 +89,7 @@ fn choose_connect_format(path: &str, media_type: &str) -> Result<Format, &'stati
         Some(Format::Unary(_)) if kind == Kind::Reflection => Err(IS_BIDIRECTIONAL),
         Some(Format::Unary(Codec::Json)) if kind.is_stream() => Ok(Format::Events),
         Some(Format::Unary(_)) | None if kind.is_stream() => Err(IS_STREAM),
-        Some(Format::Stream(_)) if !kind.is_stream() && connect::json::find_method(path).is_some() => Err(IS_UNARY),
+        Some(Format::Stream(_)) if !kind.is_stream() && json::find_method(path).is_some() => Err(IS_UNARY),
         Some(format) => Ok(format),
         None => Err(UNKNOWN_TYPE),
     }

@@ -12,7 +12,7 @@ use super::wallet::WalletApi;
 use crate::dealer::Dealer;
 use crate::grpc::access::{Callers, RevocationPoller};
 use crate::grpc::convert::BadRequest;
-use crate::grpc::layers::connect::json::read::{Members, to_message};
+use crate::grpc::layers::connect::read_json::{Members, to_message};
 use crate::identity::Caller;
 use crate::pb;
 use crate::pb::dealer_service_server::DealerService;

@@ -15,8 +15,8 @@ use tonic::codegen::http::header::{ALLOW, WWW_AUTHENTICATE};
 use tonic::codegen::http::{HeaderValue, Response, StatusCode};
 use tonic::{Code, Status};
 
-use super::json::{DESCRIPTORS, WITH_ZERO_VALUES};
 use super::{Codec, Format, frame_header};
+use crate::grpc::json::{DESCRIPTORS, WITH_ZERO_VALUES};
 use crate::grpc::net::memory::Budget;
 use crate::grpc::status::REASON_HEADER;
 

@@ -4,7 +4,7 @@
 //! and the whole response. The request's body is left to the innermost layer, `decode`.
 
 mod error;
-pub(in crate::grpc) mod json;
+pub(in crate::grpc) mod read_json;
 mod request;
 mod response;
 
@@ -17,12 +17,13 @@ use tonic::codegen::http::header::{ACCEPT_ENCODING, CACHE_CONTROL, CONNECTION, C
 use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, Version};
 use tonic::{Code, Status};
 
-use self::json::write::Layout;
 use self::request::require_complete_body;
 use self::response::{Messages, Translator};
 use super::budget::MESSAGE_HEADER_BYTES;
 use super::decode::{ENCODING, LAST_EVENT_ID};
 use super::observe;
+use crate::grpc::json::write::Layout;
+use crate::grpc::json::{self};
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::Budget;

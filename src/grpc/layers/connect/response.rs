@@ -15,8 +15,8 @@ use tonic::codegen::Bytes;
 use tonic::codegen::http::{HeaderMap, Response};
 use tonic::{Code, Status};
 
-use super::json::write::{JsonWriter, Layout};
 use super::{Codec, error, frame_header};
+use crate::grpc::json::write::{JsonWriter, Layout};
 use crate::grpc::layers::budget::MESSAGE_HEADER_BYTES;
 use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::Budget;

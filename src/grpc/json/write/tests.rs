@@ -5,7 +5,8 @@ use prost_reflect::{DynamicMessage, Value};
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use crate::grpc::layers::connect::json::WITH_ZERO_VALUES;
+use crate::grpc::json::WITH_ZERO_VALUES;
+use crate::text::escape_json;
 
 fn pick<T: Clone>(rng: &mut ChaCha8Rng, options: &[T]) -> T {
     options[rng.random_range(0..options.len())].clone()
@@ -80,8 +81,14 @@ fn every_response_type_is_written_as_prost_reflect_writes_it() {
             .serialize_with_options(&mut serde_json::Serializer::new(&mut expected), &WITH_ZERO_VALUES)
             .expect("JSON");
         // The only difference is how line breaks are escaped.
-        let text = text.replace("\\u000d", "\\r").replace("\\u0085", "\u{85}").replace("\\u2028", "\u{2028}");
+        let text = text.replace("\\u0085", "\u{85}").replace("\\u2028", "\u{2028}");
         assert_eq!(text, String::from_utf8_lossy(&expected), "{}", descriptor.full_name());
+
+        // An export's resume token counts bytes, so these must stay exactly those that `prost-reflect` gives.
+        let short = JsonWriter::write_without_zero_values(descriptor.full_name(), message.encode_to_vec().into());
+        let decoded = DynamicMessage::decode(descriptor.clone(), &message.encode_to_vec()[..]).expect("a message");
+        let expected = serde_json::to_string(&decoded).expect("JSON");
+        assert_eq!(escape_json(&short.expect("JSON")), escape_json(&expected), "{}", descriptor.full_name());
     }
 }
 

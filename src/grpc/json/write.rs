@@ -177,13 +177,23 @@ pub struct JsonWriter {
     /// A stack with the next step on top. Its height depends on the message's type, but not on its size.
     steps: Vec<Step>,
     needs_comma: bool,
+    omits_zero_values: bool,
 }
 
 impl JsonWriter {
     pub fn new(layout: &'static Layout, message: Bytes) -> JsonWriter {
         let mut steps = Vec::with_capacity(64);
         steps.push(Step::Object(layout, 0..message.len()));
-        JsonWriter { message, steps, needs_comma: false }
+        JsonWriter { message, steps, needs_comma: false, omits_zero_values: false }
+    }
+
+    /// Returns the whole JSON of an encoded message, without the fields that have their zero value.
+    pub fn write_without_zero_values(type_name: &str, message: Bytes) -> anyhow::Result<String> {
+        let layout = &LAYOUTS[*LAYOUT_INDEXES.get(type_name).context("the message type is unknown")?];
+        let mut json = Vec::with_capacity(8 * message.len());
+        JsonWriter { omits_zero_values: true, ..JsonWriter::new(layout, message) }
+            .write_piece(&mut json, usize::MAX)?;
+        Ok(String::from_utf8(json)?)
     }
 
     pub const fn is_finished(&self) -> bool {
@@ -261,7 +271,7 @@ impl JsonWriter {
         mut entries: Range<usize>,
         out: &mut Vec<u8>,
     ) -> anyhow::Result<()> {
-        if field.is_optional && entries.is_empty() {
+        if (field.is_optional || self.omits_zero_values) && entries.is_empty() {
             return Ok(());
         }
 
@@ -356,7 +366,12 @@ fn write_escaped(character: char, out: &mut Vec<u8>) {
     match character {
         '"' => out.extend_from_slice(b"\\\""),
         '\\' => out.extend_from_slice(b"\\\\"),
+        // These short forms keep an export's bytes the same as in earlier releases, which its resume tokens count.
         '\n' => out.extend_from_slice(b"\\n"),
+        '\r' => out.extend_from_slice(b"\\r"),
+        '\t' => out.extend_from_slice(b"\\t"),
+        '\u{8}' => out.extend_from_slice(b"\\b"),
+        '\u{c}' => out.extend_from_slice(b"\\f"),
         // JSON allows the last three, but some readers of event streams take them for line breaks.
         ..' ' | '\u{85}' | '\u{2028}' | '\u{2029}' => {
             out.extend_from_slice(format!("\\u{:04x}", u32::from(character)).as_bytes());

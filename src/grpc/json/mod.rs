@@ -1,6 +1,5 @@
-//! Protobuf's JSON mapping, for requests and for responses.
+//! Protobuf's JSON mapping: the descriptors, and the writer for responses and exports.
 
-pub(in crate::grpc) mod read;
 pub(super) mod write;
 
 use std::sync::LazyLock;
@@ -32,10 +31,10 @@ pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
 pub(super) const WITH_ZERO_VALUES: SerializeOptions = SerializeOptions::new().skip_default_fields(false);
 
 /// The name of the field that holds a stream's position, in both its request and its messages.
-const RESUME_TOKEN: &str = "resume_token";
+pub(super) const RESUME_TOKEN: &str = "resume_token";
 
 /// Finds a method by its request path.
-pub(in crate::grpc::layers) fn find_method(path: &str) -> Option<MethodDescriptor> {
+pub(super) fn find_method(path: &str) -> Option<MethodDescriptor> {
     let (service, name) = path.strip_prefix('/')?.split_once('/')?;
     DESCRIPTORS.get_service_by_name(service)?.methods().find(|method| method.name() == name)
 }

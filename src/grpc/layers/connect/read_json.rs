@@ -15,8 +15,8 @@ use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
 use tonic::{Code, Status};
 
-use super::{DESCRIPTORS, RESUME_TOKEN};
 use crate::grpc::convert::{BadRequest, to_snake_case};
+use crate::grpc::json::{DESCRIPTORS, RESUME_TOKEN};
 use crate::grpc::status;
 
 const EXAMPLE: &str = r#"{"playerId": "ann", "amount": 5}"#;
