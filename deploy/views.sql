@@ -402,5 +402,7 @@ COMMENT ON TABLE public.hand_players IS 'A count includes voided hands, and a pl
 COMMENT ON TABLE public.hand_records IS 'bytes is protobuf, and can contain a seed. Reports do not use stored_at.';
 COMMENT ON TABLE public.report_rake IS 'A plain sum is six times the rake, which is stored for the room, '
     'each table and each player, both by day and by quarter of an hour.';
+COMMENT ON TABLE public.report_totals IS 'A plain sum counts each amount many times, because it is stored for the '
+    'room and each player, and for several lengths of time.';
 
 COMMIT;

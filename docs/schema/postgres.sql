@@ -138,6 +138,16 @@ CREATE INDEX report_hands_by_table ON report_hands USING btree (table_id, table_
 CREATE INDEX report_hands_by_time ON report_hands USING btree (currency, at, n);
 GRANT SELECT,INSERT ON TABLE report_hands TO razz_dealer;
 
+CREATE TABLE report_openings (
+    n bigint NOT NULL,
+    table_seq bigint NOT NULL,
+    table_id bytea NOT NULL
+);
+ALTER TABLE ONLY report_openings
+    ADD CONSTRAINT report_openings_pkey PRIMARY KEY (n);
+CREATE INDEX report_openings_by_table ON report_openings USING btree (table_id, table_seq);
+GRANT SELECT,INSERT ON TABLE report_openings TO razz_dealer;
+
 -- Warning: A plain sum is six times the rake, which is stored for the room, each table and each player, both by day and
 -- by quarter of an hour.
 CREATE TABLE report_rake (
@@ -169,6 +179,24 @@ ALTER TABLE ONLY report_seats
 CREATE INDEX report_seats_by_table ON report_seats USING btree (table_id, table_seq);
 CREATE INDEX report_seats_by_time ON report_seats USING btree (currency, at);
 GRANT SELECT,INSERT ON TABLE report_seats TO razz_dealer;
+
+-- Warning: A plain sum counts each amount many times, because it is stored for the room and each player, and for
+-- several lengths of time.
+CREATE TABLE report_totals (
+    currency text NOT NULL COLLATE pg_catalog."C",
+    player text NOT NULL COLLATE pg_catalog."C",
+    span bigint NOT NULL,
+    start bigint NOT NULL,
+    figure bigint NOT NULL,
+    billions bigint NOT NULL,
+    units bigint NOT NULL,
+    entries bigint NOT NULL
+);
+ALTER TABLE ONLY report_totals
+    ADD CONSTRAINT report_totals_pkey PRIMARY KEY (currency, player, span, start, figure);
+CREATE INDEX report_totals_by_time ON report_totals USING btree (currency, span, start);
+GRANT SELECT,INSERT ON TABLE report_totals TO razz_dealer;
+GRANT UPDATE (billions, units, entries) ON TABLE report_totals TO razz_dealer;
 
 CREATE TABLE staff_records (
     number bigint NOT NULL,
@@ -478,7 +506,7 @@ BEGIN
     UPDATE report_cursor SET version = new_version, generation = generation + 1, size = 0, root = '', unreadable = 0
     WHERE generation = old_generation;
     IF FOUND THEN
-        TRUNCATE report_hands, report_seats, report_rake;
+        TRUNCATE report_hands, report_seats, report_rake, report_totals, report_openings;
     END IF;
 END
 $$;
@@ -623,7 +651,7 @@ GRANT ALL ON FUNCTION razz_next(counter regclass) TO razz_dealer;
 
 CREATE FUNCTION razz_oldest_dealer() RETURNS bigint
     LANGUAGE sql IMMUTABLE
-    RETURN 26;
+    RETURN 27;
 COMMENT ON FUNCTION razz_oldest_dealer() IS 'The oldest schema whose dealers may use this database. `razz-dealer migrate --finish` raises it.';
 
 CREATE FUNCTION razz_queue_leaf() RETURNS trigger

@@ -140,6 +140,13 @@ CREATE TABLE report_hands (
 CREATE INDEX report_hands_by_table ON report_hands (table_id, table_seq);
 CREATE INDEX report_hands_by_time ON report_hands (currency, at, n);
 
+CREATE TABLE report_openings (
+    n          INTEGER PRIMARY KEY,
+    table_seq  INTEGER NOT NULL,
+    table_id   BLOB NOT NULL
+) STRICT;
+CREATE INDEX report_openings_by_table ON report_openings (table_id, table_seq);
+
 CREATE TABLE report_rake (
     currency   TEXT NOT NULL,
     kind       INTEGER NOT NULL,
@@ -164,6 +171,21 @@ CREATE TABLE report_seats (
 ) STRICT, WITHOUT ROWID;
 CREATE INDEX report_seats_by_table ON report_seats (table_id, table_seq);
 CREATE INDEX report_seats_by_time ON report_seats (currency, at, kind, chips);
+
+CREATE TABLE report_totals (
+    currency   TEXT NOT NULL,
+    player     TEXT NOT NULL,
+    span       INTEGER NOT NULL,
+    start      INTEGER NOT NULL,
+    figure     INTEGER NOT NULL,
+    -- The amount is billions * 10^9 + units, so that it can exceed 64 bits.
+    billions   INTEGER NOT NULL,
+    units      INTEGER NOT NULL,
+    -- The number of amounts that were added.
+    entries    INTEGER NOT NULL,
+    PRIMARY KEY (currency, player, span, start, figure)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX report_totals_by_time ON report_totals (currency, span, start);
 
 CREATE TABLE staff_records (
     -- Without gaps.

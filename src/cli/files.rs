@@ -24,6 +24,9 @@ pub(super) struct AtomicFile {
     temporary: TempPath,
 }
 
+/// A function that writes the contents of a file, so that they need not be in memory.
+type Contents<'a> = &'a dyn Fn(&mut File) -> io::Result<()>;
+
 impl AtomicFile {
     /// Starts writing a new file. Fails if `path` already exists, even as a dangling symlink.
     pub fn create(path: &Path, mode: u32) -> io::Result<(AtomicFile, File)> {
@@ -91,8 +94,8 @@ impl AtomicFile {
     }
 
     /// Writes `bytes` to the open `file`, and durably moves it over whatever is at the final path.
-    fn write_and_replace(self, mut file: File, bytes: &[u8]) -> io::Result<()> {
-        file.write_all(bytes)?;
+    fn write_and_replace(self, mut file: File, write: Contents<'_>) -> io::Result<()> {
+        write(&mut file)?;
         os::sync_file(&file)?;
         self.temporary.persist(&self.path)?;
         sync_parent_folder(&self.path)
@@ -149,25 +152,25 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
 /// Creates or replaces a file, durably. An existing file keeps its permissions, and stays intact until the new one is
 /// complete. The exceptions are links, pipes, devices and files in an unwritable folder, which are written in place.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    replace_with_mode(path, DEFAULT_MODE, bytes)
+    replace_with_mode(path, DEFAULT_MODE, &|file| file.write_all(bytes))
 }
 
 /// Like [`replace`], but the file is private. An existing file keeps its permissions only if they do not let everybody
 /// read it, because its owner may have shared it with a group.
-pub(super) fn replace_privately(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    replace_with_mode(path, PRIVATE_MODE, bytes)
+pub(super) fn replace_privately(path: &Path, write: Contents<'_>) -> io::Result<()> {
+    replace_with_mode(path, PRIVATE_MODE, write)
 }
 
-fn replace_with_mode(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<()> {
+fn replace_with_mode(path: &Path, mode: u32, write: Contents<'_>) -> io::Result<()> {
     let old = path.symlink_metadata().ok();
     // Write through a link, pipe or device directly, because a rename would replace it.
     if old.as_ref().is_some_and(|old| !old.is_file()) || os::is_stream(path) {
-        return write_in_place(path, bytes);
+        return write_in_place(path, write);
     }
 
     let (pending, file) = match AtomicFile::create_replacement(path, mode) {
         // Write in place, since the file may be writable even though its folder is not.
-        Err(error) if error.kind() == ErrorKind::PermissionDenied => return write_in_place(path, bytes),
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => return write_in_place(path, write),
         created => created?,
     };
     if old.is_some() {
@@ -177,7 +180,7 @@ fn replace_with_mode(path: &Path, mode: u32, bytes: &[u8]) -> io::Result<()> {
         }
     }
 
-    pending.write_and_replace(file, bytes)
+    pending.write_and_replace(file, write)
 }
 
 /// Creates or replaces a file whose contents must never be lost, so it is never written in place. It gets the owner and
@@ -186,7 +189,7 @@ pub(super) fn replace_secret(path: &Path, model: &Path, bytes: &[u8]) -> io::Res
     let (pending, file) = AtomicFile::create_replacement(path, PRIVATE_MODE)?;
     os::copy_owner(model, &file);
     os::copy_permissions(model, &file, pending.temporary_path())?;
-    pending.write_and_replace(file, bytes)
+    pending.write_and_replace(file, &|file| file.write_all(bytes))
 }
 
 fn is_readable_by_everybody(path: &Path) -> io::Result<bool> {
@@ -194,10 +197,10 @@ fn is_readable_by_everybody(path: &Path) -> io::Result<bool> {
     Ok(os::file_mode(&File::open(path)?)? & OTHERS_READ != 0)
 }
 
-fn write_in_place(path: &Path, bytes: &[u8]) -> io::Result<()> {
+fn write_in_place(path: &Path, write: Contents<'_>) -> io::Result<()> {
     let is_stream = os::is_stream(path);
     let mut file = File::create(path)?;
-    file.write_all(bytes)?;
+    write(&mut file)?;
 
     // A pipe or a device cannot be synced.
     if !is_stream && file.metadata()?.is_file() {

@@ -5,6 +5,7 @@ pub(crate) mod actors;
 pub(crate) mod books;
 pub(crate) mod records;
 pub(crate) mod reports;
+pub(crate) mod table_names;
 
 use std::borrow::Borrow;
 use std::collections::BTreeMap;

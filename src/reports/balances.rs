@@ -5,15 +5,17 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use super::totals::{Owners, TotalPart};
 use super::{Balances, Coverage, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros};
 use crate::ledger::HOUSE;
 use crate::store::StoreError;
+use crate::store::reports::Figure;
 
 /// The number of reports that callers can page through at the same time without evicting each other's.
 const CACHED_REPORTS: usize = 4;
 
-pub(crate) struct BalancesReport {
+pub struct BalancesReport {
     pub currency: Currency,
     pub at: Micros,
     pub read_at: ReadTime,
@@ -24,6 +26,14 @@ pub(crate) struct BalancesReport {
 }
 
 impl BalancesReport {
+    /// Takes a player's gain from a hand or a transfer out of their chips.
+    pub(crate) fn remove_gain(&mut self, player: &str, figure: Figure, gain: i128) {
+        match self.players.get_mut(player) {
+            Some(chips) => chips.add_gain(player, figure, -gain),
+            None => self.players.entry(player.to_owned()).or_default().add_gain(player, figure, -gain),
+        }
+    }
+
     fn is_for(&self, currency: &Currency, at: Micros) -> bool {
         self.currency == *currency && self.at == at
     }
@@ -31,26 +41,26 @@ impl BalancesReport {
 
 impl Snapshot<'_> {
     /// Sums each player's transfers and hands before the time `at`, and finishes the snapshot.
-    pub(crate) async fn into_balances(
-        self,
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn into_balances(
+        mut self,
         currency: &Currency,
         at: Micros,
         read_at: ReadTime,
     ) -> Result<BalancesReport, StoreError> {
-        let before = Period::new(None, Some(at));
-        let mut players = BTreeMap::<String, Balances>::new();
+        // Each player has their chips, and the number of their transfers.
+        let mut found = BTreeMap::<String, (Balances, i64)>::new();
+        let mut add = |TotalPart { player, figure, subtotal, .. }: TotalPart<'_>| {
+            let (chips, transfers) = found.entry(player.to_owned()).or_default();
+            chips.add_gain(player, figure, subtotal.amount);
+            *transfers += if figure == Figure::Results { 0 } else { subtotal.entries };
+        };
+        self.read_total_parts(currency, Owners::Each, &Period::new(Some(at), Some(at)), false, &mut add).await?;
 
-        for sum in self.store.sum_transfers_by_wallet(currency, before.0.end).await? {
-            let chips = Balances { in_wallets: sum.gain, at_seats: -sum.gain_from_seats, ..Balances::default() };
-            players.insert(sum.player, chips);
-        }
-        players.remove(HOUSE);
-
-        for (player, totals) in self.results(&self.build_selection(currency, None, &before)).await?.rows {
-            if totals.result != 0 {
-                players.entry(player).or_default().at_seats += totals.result;
-            }
-        }
+        found.retain(|player, (chips, transfers)| player != HOUSE && (*transfers > 0 || chips.at_seats != 0));
+        let players: BTreeMap<_, _> = found.into_iter().map(|(player, (chips, _))| (player, chips)).collect();
 
         let mut total = Balances::default();
         for chips in players.values() {
@@ -60,7 +70,7 @@ impl Snapshot<'_> {
     }
 }
 
-/// Keeps the newest reports that have several pages. Without it, each page would read all transfers and hands again.
+/// Keeps the newest reports that have several pages. Without it, each page would read every player's totals again.
 #[derive(Default)]
 pub(crate) struct BalancesCache(Mutex<VecDeque<Arc<BalancesReport>>>);
 

@@ -10,20 +10,18 @@ use std::ops::AddAssign;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-use super::period::{DAY, QUARTER_HOUR, local_date};
-use super::snapshot::RANGES_PER_READ;
-use super::{Finality, Grouping, Period, ReadTime, Snapshot};
+use super::count::figure_of;
+use super::period::local_date;
+use super::totals::{Owners, TotalPart};
+use super::{Finality, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::{HOUSE, Purpose, Transfer, TransferKind, WalletKey};
+use crate::ledger::{HOUSE, Transfer};
 use crate::store::StoreError;
-use crate::store::reports::{Counterpart, TransferSum, TransferSumQuery};
-
-/// The maximum number of a player's hands per read. It limits the memory that very long sessions need.
-const PLAYER_HANDS_PER_READ: u32 = 10_000;
+use crate::store::reports::{ALL_PLAYERS, Figure};
 
 /// The chips in each place, or a change to them.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Balances {
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Balances {
     pub in_wallets: i128,
     pub at_seats: i128,
     pub uncollected_rake: i128,
@@ -33,6 +31,28 @@ pub(crate) struct Balances {
 impl Balances {
     pub const fn total(&self) -> i128 {
         self.in_wallets + self.at_seats + self.uncollected_rake + self.in_house_wallet
+    }
+
+    /// Moves the chips that `player` has gained from a hand or a transfer.
+    pub(super) fn add_gain(&mut self, player: &str, figure: Figure, gain: i128) {
+        let wallet = if player == HOUSE { &mut self.in_house_wallet } else { &mut self.in_wallets };
+        match figure {
+            Figure::Results => {
+                self.at_seats += gain;
+                // What all players lose together is the rake.
+                self.uncollected_rake -= if player == ALL_PLAYERS { gain } else { 0 };
+            }
+            Figure::Deposits | Figure::Withdrawals | Figure::Bonuses | Figure::Refunds => *wallet += gain,
+            Figure::SeatTransfers => {
+                *wallet += gain;
+                self.at_seats -= gain;
+            }
+            Figure::CollectedRake => {
+                *wallet += gain;
+                self.uncollected_rake -= gain;
+            }
+            Figure::SeatChanges => {}
+        }
     }
 }
 
@@ -46,8 +66,8 @@ impl AddAssign for Balances {
 }
 
 /// The sums of a set of transfers and hands.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Movements {
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Movements {
     pub deposits: i128,
     pub withdrawals: i128,
     /// The bonuses that the house has paid to players.
@@ -61,39 +81,24 @@ pub(crate) struct Movements {
 }
 
 impl Movements {
-    const fn add_transfers(&mut self, sum: &TransferSum) {
-        if sum.is_house {
-            self.change.in_house_wallet += sum.gain;
-        } else {
-            self.change.in_wallets += sum.gain;
+    fn add_gain(&mut self, player: &str, figure: Figure, gain: i128) {
+        self.change.add_gain(player, figure, gain);
+        match figure {
+            Figure::Results if player == ALL_PLAYERS => self.rake -= gain,
+            Figure::Results => self.result += gain,
+            Figure::Deposits => self.deposits += gain,
+            Figure::Withdrawals => self.withdrawals -= gain,
+            // Each side has changed its own wallet, but the payment counts once.
+            Figure::Bonuses | Figure::Refunds if player == HOUSE => {}
+            Figure::Bonuses => self.bonuses += gain,
+            Figure::Refunds => self.refunds += gain,
+            Figure::SeatTransfers | Figure::CollectedRake | Figure::SeatChanges => {}
         }
-
-        match sum.counterpart {
-            Counterpart::Outside if sum.gain > 0 => self.deposits += sum.gain,
-            Counterpart::Outside => self.withdrawals -= sum.gain,
-            // Each side has changed its own wallet above, but the payment counts once.
-            Counterpart::OtherWallet(_) if sum.is_house => {}
-            Counterpart::OtherWallet(Purpose::Bonus) => self.bonuses += sum.gain,
-            Counterpart::OtherWallet(Purpose::Refund) => self.refunds += sum.gain,
-            Counterpart::Seat => self.change.at_seats -= sum.gain,
-            Counterpart::UncollectedRake => self.change.uncollected_rake -= sum.gain,
-        }
-    }
-
-    const fn add_rake(&mut self, rake: i128) {
-        self.rake += rake;
-        self.change.at_seats -= rake;
-        self.change.uncollected_rake += rake;
-    }
-
-    const fn add_result(&mut self, gain: i128) {
-        self.result += gain;
-        self.change.at_seats += gain;
     }
 }
 
 /// The books of one day, or of the whole period.
-pub(crate) struct BooksRow {
+pub struct BooksRow {
     pub day: Option<Date>,
     pub period: Period,
     pub finality: Finality,
@@ -140,13 +145,8 @@ impl PeriodBooks {
         self.build_row(None, self.period.clone(), self.before.change, self.during)
     }
 
-    /// Returns the player's net winnings in the period.
-    pub const fn result(&self) -> i128 {
-        self.during.result
-    }
-
     /// Returns a row for each day, or only the total if there is no time zone.
-    pub(crate) fn rows(&self) -> Vec<BooksRow> {
+    pub fn rows(&self) -> Vec<BooksRow> {
         let Some(zone) = &self.zone else { return vec![self.total()] };
 
         let mut by_day = self.by_day.clone();
@@ -178,20 +178,13 @@ impl PeriodBooks {
 
     /// Adds a single transfer that was stored at the time `at`.
     pub(crate) fn add_transfer(&mut self, at: Micros, transfer: &Transfer) {
-        let counterpart = match transfer.kind {
-            TransferKind::Deposit | TransferKind::Withdrawal => Counterpart::Outside,
-            TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Counterpart::Seat,
-            TransferKind::Rake { .. } => Counterpart::UncollectedRake,
-            TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => Counterpart::OtherWallet(purpose),
-        };
-        let is_house = transfer.player.as_str() == HOUSE;
-        let sum = TransferSum { start: None, counterpart, is_house, gain: transfer.gain().into() };
-        self.book_at_any_time(at, |movements| movements.add_transfers(&sum));
+        let (player, figure) = (transfer.player.as_str(), figure_of(transfer));
+        self.book_at_any_time(at, |movements| movements.add_gain(player, figure, transfer.gain().into()));
     }
 
     /// Adds a single hand that was settled at the time `at`.
     pub(crate) fn add_settlement(&mut self, at: Micros, rake: i64) {
-        self.book_at_any_time(at, |movements| movements.add_rake(rake.into()));
+        self.book_at_any_time(at, |movements| movements.add_gain(ALL_PLAYERS, Figure::Results, -i128::from(rake)));
     }
 
     fn book_at_any_time(&mut self, at: Micros, add: impl Fn(&mut Movements)) {
@@ -217,65 +210,18 @@ impl Snapshot<'_> {
     /// # Errors
     /// If the store fails.
     pub async fn fill_in_books(
-        &self,
+        &mut self,
         books: &mut PeriodBooks,
         currency: &Currency,
         player: Option<&PlayerId>,
     ) -> Result<(), StoreError> {
-        let query = TransferSumQuery {
-            currency: currency.clone(),
-            wallet: player.map(|player| WalletKey::new(player, currency)),
-            period: books.period.0.clone(),
-            interval: if books.zone.is_some() { QUARTER_HOUR } else { DAY },
+        let owners = player.map_or(Owners::Room, |player| Owners::One(player.as_str()));
+        // The daily totals cover UTC days, which do not line up with the days of other time zones.
+        let (period, by_quarter_hour) = (books.period.clone(), books.zone.is_some());
+        let mut add = |TotalPart { player, at, figure, subtotal }: TotalPart<'_>| {
+            books.book(at, |movements| movements.add_gain(player, figure, subtotal.amount));
         };
-        for sum in self.store.sum_transfers(&query).await? {
-            books.book(sum.start, |movements| movements.add_transfers(&sum));
-        }
-
-        match player {
-            Some(player) => self.book_results(books, currency, player).await,
-            None => self.book_rake(books, currency).await,
-        }
-    }
-
-    async fn book_rake(&self, books: &mut PeriodBooks, currency: &Currency) -> Result<(), StoreError> {
-        let before = Period::new(None, Some(books.period.0.start));
-        for sum in self.read_rake_sums(currency, &before, &Grouping::Total).await?.by_time.values() {
-            books.before.add_rake(sum.rake);
-        }
-
-        let grouping = books.zone.clone().map_or(Grouping::Total, Grouping::Day);
-        for (start, sum) in self.read_rake_sums(currency, &books.period, &grouping).await?.by_time {
-            books.book(Some(start), |movements| movements.add_rake(sum.rake));
-        }
-        Ok(())
-    }
-
-    async fn book_results(
-        &self,
-        books: &mut PeriodBooks,
-        currency: &Currency,
-        player: &PlayerId,
-    ) -> Result<(), StoreError> {
-        // Search all sessions, because a hand can seem older than its session if the clock was set back.
-        let sessions = self.sessions(currency, player, &Period::new(None, None)).await?;
-        let ranges: Vec<_> = sessions.into_iter().map(|session| (session.table, session.seqs)).collect();
-        let until_end = Micros(0)..books.period.0.end;
-
-        for ranges in ranges.chunks(RANGES_PER_READ) {
-            let mut next_index = Some(0);
-            while let Some(first) = next_index {
-                let rows = self.store.hands_by_table_range(ranges, &until_end, first, PLAYER_HANDS_PER_READ).await?;
-                next_index = rows.get(PLAYER_HANDS_PER_READ as usize - 1).map(|last| last.stamp.index + 1);
-
-                for (row, facts) in self.decode_covered_rows(rows)? {
-                    let Some((gain, _)) = facts.gain_and_rake_of(player.as_str()) else { continue };
-                    let at = Some(row.stamp.at).filter(|at| books.period.0.contains(at));
-                    books.book(at, |movements| movements.add_result(gain.into()));
-                }
-            }
-        }
-        Ok(())
+        self.read_total_parts(currency, owners, &period, by_quarter_hour, &mut add).await
     }
 }
 
@@ -283,6 +229,7 @@ impl Snapshot<'_> {
 mod tests {
     use super::Finality::{Final, StandbyBehind, TooRecent};
     use super::*;
+    use crate::reports::period::DAY;
 
     #[test]
     fn day_is_final_if_the_read_covers_five_minutes_after_its_end() {

@@ -8,7 +8,7 @@ const COMMIT_MARGIN: i64 = 5 * 60 * 1_000_000;
 
 /// How recent a report's data is. Both times must be taken before its snapshot and before its first read.
 #[derive(Clone, Copy)]
-pub(crate) struct ReadTime {
+pub struct ReadTime {
     pub now: Micros,
     /// On a standby, the time of its last replayed commit.
     pub replayed: Option<Micros>,
@@ -16,7 +16,7 @@ pub(crate) struct ReadTime {
 
 /// Whether a read included every commit up to a given time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Finality {
+pub enum Finality {
     Final,
     /// More commits with an earlier time may follow.
     TooRecent,

@@ -4,10 +4,13 @@
 //! [`Snapshot`] runs queries over the log's entries up to a fixed point. Commands never wait for these updates or
 //! queries.
 
+#[expect(missing_docs, reason = "only `internal` exports it")]
 mod balances;
+#[expect(missing_docs, reason = "only `internal` exports it")]
 mod books;
 pub mod count;
 pub mod facts;
+#[expect(missing_docs, reason = "only `internal` exports it")]
 mod finality;
 mod pair;
 mod period;
@@ -17,12 +20,12 @@ mod results;
 mod sessions;
 mod snapshot;
 pub mod suspicion;
+mod totals;
 mod update;
 
-pub(crate) use balances::BalancesReport;
-pub use books::PeriodBooks;
-pub(crate) use books::{Balances, BooksRow};
-pub(crate) use finality::{Finality, ReadTime};
+pub use balances::BalancesReport;
+pub use books::{Balances, BooksRow, Movements, PeriodBooks};
+pub use finality::{Finality, ReadTime};
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;
 pub use rake::{Grouping, RakeReport, RakeRow};
@@ -33,4 +36,4 @@ pub(crate) use update::Reports;
 
 /// The version of the stored report data. Increase it when the output of [`count`] or [`facts`] changes, so that
 /// dealers rebuild the reports.
-pub const VERSION: i64 = 1;
+pub const VERSION: i64 = 2;

@@ -45,8 +45,8 @@ impl Snapshot<'_> {
         period: &Period,
     ) -> Result<PairReport, StoreError> {
         let always = Period::new(None, None);
-        let mut sessions = self.sessions(currency, players[0], &always).await?;
-        sessions.extend(self.sessions(currency, players[1], &always).await?);
+        let mut sessions = self.sessions(currency, players[0], &always, usize::MAX).await?;
+        sessions.extend(self.sessions(currency, players[1], &always, usize::MAX).await?);
 
         let mut report = PairReport::default();
         for stretches in overlapping_ranges(sessions).chunks(RANGES_PER_READ) {

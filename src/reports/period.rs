@@ -7,12 +7,9 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 use crate::engine::Micros;
+use crate::store::reports::Span;
 
-/// A quarter-hour, in microseconds. Sums by quarter-hour work for all time zones, because in every zone a day begins on
-/// a quarter-hour.
-pub(super) const QUARTER_HOUR: i64 = 15 * 60 * 1_000_000;
-/// A day, in microseconds. Sums by UTC day make long periods cheap to query.
-pub(super) const DAY: i64 = 96 * QUARTER_HOUR;
+pub(super) const DAY: i64 = Span::Day.length();
 /// The end of an unbounded period: a midnight after the year 7000. Arithmetic on earlier times cannot overflow.
 const END_OF_TIME: i64 = 2_000_000 * DAY;
 
@@ -28,9 +25,14 @@ impl Period {
     }
 
     /// Returns the start and the end. A side that is unbounded is `None`.
-    pub(crate) fn bounds(&self) -> [Option<Micros>; 2] {
+    pub fn bounds(&self) -> [Option<Micros>; 2] {
         let Range { start, end } = self.0;
         [(start.0 > 0).then_some(start), (end.0 < END_OF_TIME).then_some(end)]
+    }
+
+    /// Returns all time after the period, including times that no period can reach.
+    pub(super) const fn after_end(&self) -> Period {
+        Period(self.0.end..Micros(2 * END_OF_TIME))
     }
 
     /// Returns the part of the period that lies on `day`.
@@ -43,14 +45,14 @@ impl Period {
     /// Returns four times in ascending order. The first and last enclose the whole quarter-hours in the period, and the
     /// middle two enclose the whole days.
     pub(super) fn rollup_bounds(&self) -> [Micros; 4] {
-        let quarters = whole_units_within(&self.0, QUARTER_HOUR);
-        let days = whole_units_within(&quarters, DAY);
+        let quarters = whole_units_within(&self.0, Span::QuarterHour);
+        let days = whole_units_within(&quarters, Span::Day);
         [quarters.start, days.start, days.end, quarters.end]
     }
 
     /// Returns the partial quarter-hours at the start and end of the period.
     pub(super) fn partial_quarter_hours(&self) -> [Period; 2] {
-        let quarters = whole_units_within(&self.0, QUARTER_HOUR);
+        let quarters = whole_units_within(&self.0, Span::QuarterHour);
         [Period(self.0.start..quarters.start), Period(quarters.end..self.0.end)]
     }
 }
@@ -60,21 +62,18 @@ pub(super) fn local_date(at: Micros, zone: &TimeZone) -> Date {
     zone.to_datetime(Timestamp::from_microsecond(at.0).unwrap_or_default()).date()
 }
 
-/// Rounds a time down to the start of its quarter-hour or day.
-pub(super) const fn round_down(at: Micros, unit: i64) -> Micros {
-    Micros(at.0.saturating_sub(at.0.rem_euclid(unit)))
-}
-
 /// Shrinks `range` until both ends are multiples of `unit`. If no whole unit fits, returns an empty range inside
 /// `range`.
-fn whole_units_within(range: &Range<Micros>, unit: i64) -> Range<Micros> {
-    let start = round_down(Micros(range.start.0 + unit - 1), unit).min(range.end);
-    start..round_down(range.end, unit).max(start)
+fn whole_units_within(range: &Range<Micros>, unit: Span) -> Range<Micros> {
+    let start = unit.round_down(Micros(range.start.0 + unit.length() - 1)).min(range.end);
+    start..unit.round_down(range.end).max(start)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const QUARTER_HOUR: i64 = Span::QuarterHour.length();
 
     #[test]
     fn period_is_split_at_rollup_boundaries() {

@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use jiff::tz::TimeZone;
 
 use super::facts::Facts;
-use super::period::{QUARTER_HOUR, local_date, round_down};
+use super::period::local_date;
 use super::snapshot::{HANDS_PER_READ, decode_facts};
 use super::{Period, Snapshot, count};
 use crate::engine::Currency;
 use crate::store::StoreError;
-use crate::store::reports::{HandRow, Scope, Sum, Sums};
+use crate::store::reports::{HandRow, Scope, Span, Sum, Sums};
 
 /// How the rows of a rake report are grouped.
 #[derive(Clone, Debug)]
@@ -60,12 +60,7 @@ impl Snapshot<'_> {
         Ok(build_rake_report(sums, by, &held.iter().map(|(table, rake)| (table.to_string(), *rake)).collect()))
     }
 
-    pub(super) async fn read_rake_sums(
-        &self,
-        currency: &Currency,
-        period: &Period,
-        by: &Grouping,
-    ) -> Result<Sums, StoreError> {
+    async fn read_rake_sums(&self, currency: &Currency, period: &Period, by: &Grouping) -> Result<Sums, StoreError> {
         // `start..end` covers the whole quarter-hours in the period, and `days_start..days_end` its whole days.
         let [start, days_start, days_end, end] = period.rollup_bounds();
         let with_daily_sums = [start, days_start, days_end, end];
@@ -107,7 +102,7 @@ fn add_hand_to_sums(sums: &mut Sums, wanted: Scope, row: &HandRow, facts: &Facts
     for (scope, name, sum) in count::rake_sums_for_hand(row.stamp.table, facts) {
         let sum = Sum { rake: sum.rake * i128::from(times), hands: times };
         if scope == Scope::Room {
-            *sums.by_time.entry(round_down(row.stamp.at, QUARTER_HOUR)).or_default() += sum;
+            *sums.by_time.entry(Span::QuarterHour.round_down(row.stamp.at)).or_default() += sum;
         } else if scope == wanted {
             *sums.by_name.entry(name).or_default() += sum;
         }

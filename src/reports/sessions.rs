@@ -7,14 +7,17 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::snapshot::RANGES_PER_READ;
+use super::totals::ALL_TIME;
 use super::{Period, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::{Seq, TableId};
 use crate::store::StoreError;
-use crate::store::reports::{SeatChange, SeatRow, Sum};
+use crate::store::reports::{Figure, SeatChange, SeatRow, Span, Sum, TotalsQuery};
 
 /// The placeholder end of a session that is still open.
 const OPEN_SESSION_END: Seq = Seq(u64::MAX);
+/// The number of seat changes in the first read.
+const FIRST_PAGE: u32 = 64;
 
 /// A stay at a table.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -37,9 +40,32 @@ pub struct Session {
     pub result: i128,
 }
 
+/// The counts of a player's older seat changes, which a search from the newest one has not reached yet.
+#[derive(Clone, Copy)]
+struct UnreadChanges {
+    /// The start of the UTC day in which the period begins.
+    first_day: Micros,
+    /// The number of seats that the player has after these changes.
+    open_seats: i128,
+    /// The number of these changes with a time from `first_day` on. A clock that was set back can put them anywhere.
+    recent: i64,
+}
+
+impl UnreadChanges {
+    fn without(self, row: &SeatRow) -> UnreadChanges {
+        let recent = self.recent - i64::from(row.stamp.at >= self.first_day);
+        UnreadChanges { open_seats: self.open_seats - row.change.seats_gained(), recent, ..self }
+    }
+
+    /// Whether every session that these changes begin also ends among them, and before the period.
+    const fn are_irrelevant(self) -> bool {
+        self.open_seats == 0 && self.recent == 0
+    }
+}
+
 impl Snapshot<'_> {
-    /// Returns a player's sessions that overlap a period, newest first. Call [`Snapshot::fill_in_results`] to fill in
-    /// `played` and `result`.
+    /// Returns a player's newest sessions that overlap a period, newest first. The list ends after `limit` sessions.
+    /// Call [`Snapshot::fill_in_results`] to fill in `played` and `result`.
     ///
     /// # Errors
     /// If the store fails.
@@ -48,14 +74,59 @@ impl Snapshot<'_> {
         currency: &Currency,
         player: &PlayerId,
         period: &Period,
+        limit: usize,
     ) -> Result<Vec<Session>, StoreError> {
-        let changes = self.store.seat_changes(currency, player).await?;
-        let sessions =
-            sessions_from_seat_changes(changes.into_iter().filter(|row| row.stamp.index < self.coverage.entries));
         let Range { start, end } = period.0;
         let overlaps_period =
             |session: &Session| session.began_at < end && session.ended_at.is_none_or(|at| at >= start);
-        Ok(sessions.into_iter().rev().filter(overlaps_period).collect())
+
+        let (mut before, mut unread) = self.count_seat_changes(currency, player, start).await?;
+        let mut changes = Vec::new();
+        let mut page_size = FIRST_PAGE;
+        loop {
+            let page = self.store.seat_changes(currency, player, before, page_size).await?;
+            let mut has_all = page.len() < page_size as usize;
+            for row in page {
+                before = row.stamp.index;
+                if before < self.coverage.entries {
+                    has_all |= unread.is_some_and(UnreadChanges::are_irrelevant);
+                    changes.push(row);
+                }
+                unread = unread.map(|unread| unread.without(&row));
+            }
+
+            // Each page is twice as long as the one before, so building the sessions again costs little.
+            let sessions = sessions_from_seat_changes(changes.iter().rev().copied());
+            let sessions: Vec<_> = sessions.into_iter().rev().filter(overlaps_period).take(limit).collect();
+            if has_all || sessions.len() == limit {
+                return Ok(sessions);
+            }
+            page_size = page_size.saturating_mul(2);
+        }
+    }
+
+    /// Returns a log index, and the counts of the player's seat changes below it. There are no counts if all changes
+    /// are needed anyway, or if some may be missing.
+    async fn count_seat_changes(
+        &self,
+        currency: &Currency,
+        player: &PlayerId,
+        start: Micros,
+    ) -> Result<(u64, Option<UnreadChanges>), StoreError> {
+        let first_day = Span::Day.round_down(start);
+        if first_day == Micros(0) {
+            return Ok((self.coverage.entries, None));
+        }
+
+        let ranges = vec![ALL_TIME, (Span::Day, first_day..Micros(i64::MAX))];
+        let players = Some(vec![player.to_string()]);
+        let query = TotalsQuery { currency: currency.clone(), players, ranges, by_quarter_hour: false };
+        let totals = self.store.read_totals(&query).await?;
+
+        let find = |span| totals.rows.iter().find(|(key, _)| (key.span, key.figure) == (span, Figure::SeatChanges));
+        let [all_time, recent] = [Span::AllTime, Span::Day].map(|span| find(span).map(|row| row.1).unwrap_or_default());
+        let unread = UnreadChanges { first_day, open_seats: all_time.amount, recent: recent.entries };
+        Ok((totals.size, (totals.unreadable == 0).then_some(unread)))
     }
 
     /// Fills in `played` and `result` for the given sessions of `player`.

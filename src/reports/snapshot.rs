@@ -74,6 +74,19 @@ impl<'a> Snapshot<'a> {
         is_same.then_some(Snapshot { coverage, ..self })
     }
 
+    /// Moves the snapshot to a cursor that was read later. A cursor that has gone back makes `finish` fail.
+    pub(super) const fn advance_to(&mut self, entries: u64, unreadable: u64) {
+        if entries > self.coverage.entries {
+            let pending = self.coverage.pending.saturating_sub(entries - self.coverage.entries);
+            self.coverage = Coverage { entries, pending, unreadable, ..self.coverage };
+        }
+    }
+
+    /// Returns the part of the log that the snapshot covers.
+    pub(crate) const fn coverage(&self) -> Coverage {
+        self.coverage
+    }
+
     /// Checks that the snapshot is still valid after a query's last read, and returns its coverage.
     ///
     /// # Errors

@@ -162,9 +162,8 @@ impl Reports {
         }
 
         let Some(mut feed) = self.resume_feed(&cursor).await? else {
-            tracing::warn!(
-                "rebuilding the reports, because they were built from a different log or by an older version"
-            );
+            let cause = if cursor.version < VERSION { "by an older version" } else { "from a different log" };
+            tracing::warn!("rebuilding the reports, because they were built {cause}");
             store.clear_reports(cursor.generation, VERSION).await?;
             return Ok(UpdateOutcome::Overtaken);
         };

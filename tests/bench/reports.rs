@@ -5,21 +5,19 @@
 //!
 //! The engine plays the hands of 200 simulated players. The hands are counted as if 25 tables each dealt one a minute.
 //! No records are stored, so the timings of the results report exclude looking up the names for a page.
-//! Each buy-in and cash-out has a row of the usual size among the transfers, and so does one payment in ten hands.
 
 use jiff::tz::TimeZone;
-use razz_dealer::internal::engine::{Currencies, Currency, Micros, PlayerId};
+use razz_dealer::internal::engine::{Currency, Micros, PlayerId};
 use razz_dealer::internal::evidence::Head;
 use razz_dealer::internal::ledger::{HandId, Seq, TableId};
 use razz_dealer::internal::reports::facts::Facts;
 use razz_dealer::internal::reports::suspicion::Detector;
-use razz_dealer::internal::reports::{Grouping, Period, PeriodBooks, Snapshot, count};
+use razz_dealer::internal::reports::{Grouping, Period, Snapshot, count};
+use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore, migrate};
 use razz_dealer::internal::store::reports::{Batch, ReportStore, SeatChange, SeatRow, Stamp};
 use razz_dealer::internal::store::sqlite::SqliteStore;
-use razz_dealer::internal::store::{PaymentQuery, Store};
 use razz_dealer::internal::world::Stopwatch;
-use support::database;
 use support::room::{Plan, Relationship, SESSION_HANDS, player_id};
 
 /// Use the same allocator as the `razz-dealer` binary.
@@ -41,70 +39,27 @@ async fn main() {
     if let Some(url) = std::env::args().find(|arg| arg.starts_with("postgres")) {
         migrate(&PostgresSettings::new(&url)).await.expect("a schema");
         let store = PostgresStore::open(PostgresSettings::new(&url)).await.expect("a store");
-        let add_transfers = async |since| {
-            let sql = transfers_sql(since, "to_timestamp(at / 1000000)", "bytea");
-            let sql = sql.replace("(table_id)", "encode(table_id, 'hex')::uuid");
-            database::run(&url, &format!("SET session_replication_role = replica; {sql}; ANALYZE")).await;
-        };
-        measure_load("Postgres", &store, &hands, add_transfers).await;
+        measure_load("Postgres", &store, &hands).await;
     } else {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("reports.db");
-        let add_transfers = async |since| database::tamper(&file, &transfers_sql(since, "at", "BLOB")).await;
-        measure_load("SQLite", &SqliteStore::open(&file).await.expect("a store"), &hands, add_transfers).await;
+        measure_load("SQLite", &SqliteStore::open(&file).await.expect("a store"), &hands).await;
     }
 }
 
-/// Returns the SQL that adds the transfers from the time `since` on. `time` and `binary` differ between the stores.
-fn transfers_sql(since: i64, time: &str, binary: &str) -> String {
-    let [hash, bytes] = [32, 200].map(|length| format!("CAST('{}' AS {binary})", "x".repeat(length)));
-    format!(
-        "INSERT INTO wallet_records \
-             (player, seq, stored_at, actor, request_id, amount, table_id, table_seq, seat, hash, bytes) \
-         SELECT player, n + 1, {time}, 'platform', 'id-' || n, kind - 1, (table_id), table_seq, 1, {hash}, {bytes} \
-         FROM report_seats WHERE at >= {since} \
-         UNION ALL \
-         SELECT 'payer-' || n % 5000, n + 1, {time}, 'platform', 'id-' || n, n % 3 * 2 - 1, NULL, NULL, NULL, \
-             {hash}, {bytes} \
-         FROM report_hands WHERE at >= {since} AND n % 10 = 0"
-    )
-}
-
-async fn measure_load(name: &str, store: &dyn Store, hands: &[Facts], add_transfers: impl AsyncFn(i64)) {
+async fn measure_load(name: &str, store: &dyn Store, hands: &[Facts]) {
     let reports = store.parts().reports;
     let mut now = START;
     for (round, hands) in (1..).zip(hands.chunks(100_000)) {
-        let since = now;
         for shift in hands.chunks(TABLES * SESSION_HANDS) {
             now = add_sessions(reports, shift, now).await;
         }
-        add_transfers(since).await;
 
         if [1, 10].contains(&round) {
             println!("{name}, {} hands", round * hands.len());
             let period = Period::new(Some(Micros(START)), Some(Micros(now)));
-            time_books(store, &period).await;
             time_all_reports(reports, &period).await;
         }
-    }
-}
-
-async fn time_books(store: &dyn Store, period: &Period) {
-    let snapshot = Snapshot::load(store.parts().reports, 0).await.expect("a snapshot");
-    for (name, player) in [("books by day", None), ("a statement by day", PlayerId::new(&player_id(0)))] {
-        time_report(name, async || {
-            let mut books = PeriodBooks::new(period.clone(), TimeZone::get("Europe/Berlin").ok(), Micros(START));
-            snapshot.fill_in_books(&mut books, &Currency::default(), player.as_ref()).await.expect("the books");
-            "all"
-        })
-        .await;
-    }
-
-    let lists = store.parts().wallet_lists;
-    let currencies = Currencies::One(Currency::default());
-    let query = PaymentQuery { currencies, from: Some(Micros(START)), until: None, oldest_first: false };
-    for (name, rows) in [("a page of payments", 1_000), ("a page of a search for a caller", 4_000)] {
-        time_report(name, async || lists.payments(&query, None, rows).await.expect("payments").len()).await;
     }
 }
 
@@ -119,11 +74,12 @@ async fn add_sessions(store: &dyn ReportStore, hands: &[Facts], mut now: i64) ->
     };
     for number in 0..SESSION_HANDS {
         for (table, facts) in (1..).zip(hands.iter().skip(number).step_by(SESSION_HANDS)) {
-            let seat = |player, stamp, change| {
-                (Currency::default(), PlayerId::new(player).expect("an id"), SeatRow { stamp, change, chips: 1 })
+            let seat = |batch: &mut Batch, player, stamp, change| {
+                let player = PlayerId::new(player).expect("an id");
+                count::add_seat_change(batch, &Currency::default(), &player, SeatRow { stamp, change, chips: 1 });
             };
             if number == 0 {
-                batch.seats.extend(facts.players().map(|player| seat(player, next(table, now), SeatChange::Taken)));
+                facts.players().for_each(|player| seat(&mut batch, player, next(table, now), SeatChange::Taken));
             }
             let stamp = next(table, now);
             count::add_settled_hand(
@@ -135,7 +91,7 @@ async fn add_sessions(store: &dyn ReportStore, hands: &[Facts], mut now: i64) ->
                 facts,
             );
             if number + 1 == SESSION_HANDS {
-                batch.seats.extend(facts.players().map(|player| seat(player, next(table, now), SeatChange::Left)));
+                facts.players().for_each(|player| seat(&mut batch, player, next(table, now), SeatChange::Left));
             }
         }
         now += MINUTE;
@@ -155,7 +111,7 @@ async fn time_all_reports(store: &dyn ReportStore, period: &Period) {
         time_report(name, async || snapshot.rake(currency, period, &by).await.expect("a report").total.hands).await;
     }
     time_report("all sessions of a player", async || {
-        let mut sessions = snapshot.sessions(currency, &players[0], period).await.expect("sessions");
+        let mut sessions = snapshot.sessions(currency, &players[0], period, usize::MAX).await.expect("sessions");
         snapshot.fill_in_results(&players[0], &mut sessions).await.expect("hands");
         sessions.iter().map(|session| session.played.hands).sum::<i64>()
     })

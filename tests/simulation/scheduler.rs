@@ -11,9 +11,9 @@ use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
-    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
-    SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
-    TransferQuery,
+    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, ResealedDeck, Row,
+    SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
+    StoredWallet, TransferQuery,
 };
 use tokio::sync::oneshot;
 
@@ -293,8 +293,8 @@ impl DeckKeys for SimulatedStore {
         self.store.decks(after, limit).await
     }
 
-    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
-        self.store.reseal_deck(hand, old, new).await
+    async fn reseal_decks(&self, decks: &[ResealedDeck]) -> Result<u64, StoreError> {
+        self.store.reseal_decks(decks).await
     }
 
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {

@@ -11,9 +11,9 @@ use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords,
-    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, Row, SealedDeck,
-    SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
-    TransferQuery,
+    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, ResealedDeck,
+    Row, SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
+    StoredWallet, TransferQuery,
 };
 use razz_dealer::internal::world::World;
 use tokio::sync::Notify;
@@ -285,6 +285,8 @@ impl Store for FaultyStore {
 
     fn parts(&self) -> Parts<'_> {
         let mut parts = self.store.parts();
+        // A fault must also reach the reads of small tables.
+        parts.bulk_audit = None;
         parts.catch_up = parts.catch_up.and(Some(self));
         parts
     }
@@ -304,8 +306,8 @@ impl DeckKeys for FaultyStore {
         self.store.decks(after, limit).await
     }
 
-    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
-        self.store.reseal_deck(hand, old, new).await
+    async fn reseal_decks(&self, decks: &[ResealedDeck]) -> Result<u64, StoreError> {
+        self.store.reseal_decks(decks).await
     }
 
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {

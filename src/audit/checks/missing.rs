@@ -24,7 +24,7 @@ pub async fn report_missing_partitions(inputs: &Inputs<'_>, findings: &mut Findi
 
 /// Reports the tables or wallets that the `earlier` audit saw, but this one has not `reached`. Copies their baselines,
 /// so that the next audit looks for them too.
-pub fn report_missing_rows<K: Ord + Clone, B: Copy>(
+pub fn report_missing_rows<K: Ord + Clone, B: Clone>(
     findings: &mut Findings,
     earlier: &BTreeMap<K, B>,
     reached: &mut BTreeMap<K, B>,
@@ -32,7 +32,7 @@ pub fn report_missing_rows<K: Ord + Clone, B: Copy>(
 ) {
     for (key, baseline) in earlier {
         if !reached.contains_key(key) {
-            reached.insert(key.clone(), *baseline);
+            reached.insert(key.clone(), baseline.clone());
             let what = "it is missing, but an earlier check has seen it".to_owned();
             findings.add(Finding::Record { at: locate(key.clone()), what });
         }

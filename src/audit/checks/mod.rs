@@ -1,5 +1,6 @@
 //! The checks, by subject. Each takes what it needs as arguments. A check that has state defines a struct for it.
 
+pub mod answers;
 pub mod books;
 pub mod card_proofs;
 pub mod chips;

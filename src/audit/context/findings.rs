@@ -41,6 +41,13 @@ impl Findings {
         self.report.records.findings.is_empty() && self.report.log.is_empty()
     }
 
+    /// Whether any finding concerns a record or its chips, as opposed to the schema or the reports.
+    pub fn has_any_about_records(&self) -> bool {
+        let is_general =
+            |finding: &Finding| matches!(finding, Finding::Record { at, .. } if *at == FindingLocation::default());
+        !self.report.log.is_empty() || !self.report.records.findings.iter().all(is_general)
+    }
+
     pub const fn coverage(&mut self) -> &mut Coverage {
         &mut self.report.coverage
     }
@@ -160,4 +167,9 @@ impl Findings {
 pub fn format_list<T: Display>(items: impl IntoIterator<Item = T>) -> String {
     let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     if items.is_empty() { "nothing".to_owned() } else { items.join(", ") }
+}
+
+/// Returns the words that name a currency after a figure. The default currency needs none.
+pub fn in_currency(name: &str) -> String {
+    if name.is_empty() { String::new() } else { format!(" in {name:?}") }
 }

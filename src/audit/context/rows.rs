@@ -60,6 +60,16 @@ impl<'a, T> Rows<'a, T> {
         Rows { source: PageSource::OnDemand(pager), page: VecDeque::new(), last }
     }
 
+    /// Uses `rows`, if they are known, instead of reading any. They must be all the rows.
+    pub fn with_all_rows(mut self, rows: Option<Vec<T>>) -> Rows<'a, T> {
+        if let (Some(rows), PageSource::OnDemand(pager)) = (rows, &mut self.source) {
+            pager.is_exhausted = true;
+            self.last = rows.last().map_or(self.last, pager.number);
+            self.page = rows.into();
+        }
+        self
+    }
+
     /// Starts prefetching one page ahead. The returned future does the reading, so it must be polled while the rows are
     /// in use.
     pub fn read_ahead(&mut self) -> impl Future<Output = Infallible> + use<'a, T> {

@@ -6,6 +6,7 @@
 //! row of a table or wallet.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +31,8 @@ pub(crate) const MIN_CHECKS_VERSION: u32 = 1;
 pub struct Baselines {
     /// The frontier of the log's Merkle tree at the resume point.
     pub(crate) log: Frontier,
-    pub(crate) tables: BTreeMap<TableId, TableBaseline>,
+    /// Most tables of an old room are closed. The next audit shares their baselines, instead of copying them.
+    pub(crate) tables: BTreeMap<TableId, Arc<TableBaseline>>,
     pub(crate) wallets: BTreeMap<WalletKey, WalletBaseline>,
     /// The versions of each staff record that audits have seen, oldest first. An unchanged record has exactly one
     /// version.

@@ -1,7 +1,10 @@
 //! The inputs and results of the replay of one table or wallet.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use super::prefetch::Prefetched;
+use crate::audit::checks::answers::DealerAnswers;
 use crate::audit::checks::books::BooksEntry;
 use crate::audit::checks::books::closed::ClosedBooksCheck;
 use crate::audit::checks::books::replayed::ReplayedBooks;
@@ -23,6 +26,7 @@ pub struct Shared<'a> {
     pub staff: Option<&'a StaffHistory>,
     pub stops: &'a [Stop],
     pub reports: &'a ExpectedReports,
+    pub answers: &'a DealerAnswers,
     /// The books that the auditor has asked for, if any.
     pub books: Option<&'a ReplayedBooks>,
     /// A callback that adds to the progress of the whole audit.
@@ -45,7 +49,7 @@ pub struct Notes {
     /// The lowest ID among the finished hands that were replayed.
     pub first_hand: Option<HandId>,
     /// The resume points for the next audit. Empty if this audit saves none.
-    pub tables: BTreeMap<TableId, TableBaseline>,
+    pub tables: BTreeMap<TableId, Arc<TableBaseline>>,
     pub wallets: BTreeMap<WalletKey, WalletBaseline>,
 }
 
@@ -84,6 +88,8 @@ pub struct ReplayJob<'a> {
     pub shared: &'a Shared<'a>,
     pub findings: &'a mut Findings,
     pub notes: &'a mut Notes,
+    /// The rows that have been read already, together with those of other tables or wallets.
+    pub prefetched: Prefetched,
     /// The progress made since the last call to `report_progress`.
     pub unreported: Progress,
 }
@@ -99,6 +105,7 @@ impl ReplayJob<'_> {
 
     pub fn add_books_entry(&mut self, at: &FindingLocation, entry: BooksEntry<'_>, position: LeafPosition) {
         self.notes.closed_books.note_entry(self.inputs, at, entry, position);
+        self.shared.answers.add_entry(entry, position);
         if let Some(books) = self.shared.books {
             books.add_entry(entry);
         }

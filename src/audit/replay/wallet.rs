@@ -15,6 +15,7 @@ use crate::evidence::{Leaf, Subject};
 use crate::ledger::{Transfer, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq, Stream, WalletRecord};
 use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
+use crate::reports::count;
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransferScope};
 
 /// Checks a wallet up to the point at which its row was read. If the row is unreadable, all transfers are still
@@ -59,11 +60,13 @@ async fn replay_wallet(
     let query = TransferQuery::all(TransferScope::wallet(key.clone()));
     let seq_of = |stored: &StoredTransfer| stored.stored.record.seq.0;
     let mut transfers =
-        Rows::new(baseline_seq, PAGE, seq_of, |after, limit| store.transfers(&query, Some(Seq(after)), limit));
+        Rows::new(baseline_seq, PAGE, seq_of, |after, limit| store.transfers(&query, Some(Seq(after)), limit))
+            .with_all_rows(job.prefetched.transfers.take());
     let last_seq = row.map_or(u64::MAX, |row| row.tip.seq.0);
     // One timeline for the signed times, and one for `stored_at`.
     let mut timelines = [LatestTimestamp(baseline.time.map(Micros)); 2];
-    let mut leaves = LeafSequence::new(job.inputs, LeafSeries::Wallet(key.clone()), baseline_seq);
+    let mut leaves = LeafSequence::new(job.inputs, LeafSeries::Wallet(key.clone()), baseline_seq)
+        .with_all_leaves(job.prefetched.record_leaves.take());
     let mut stored_times = PinnedColumn::transfer_times(job.inputs, &key, baseline_seq);
 
     while let Some(next) = transfers.next_row(job.findings, &at, |next| seq_of(next) <= last_seq).await? {
@@ -87,6 +90,7 @@ async fn replay_wallet(
         stored_times.check_value(job.findings, seq.0, stored_at.0, leaves.is_logged(seq.0));
         match &signed {
             Some(WalletRecord { transfer, .. }) => {
+                job.shared.reports.add_log_entry(position, |batch, _| count::add_transfer(batch, stored_at, transfer));
                 job.add_books_entry(&at.record(seq), BooksEntry::from_transfer(transfer, stored_at), position);
             }
             None => job.add_unreadable_entry(),

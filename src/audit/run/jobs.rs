@@ -3,6 +3,8 @@
 //! With a shared database, several jobs run concurrently, so that the database keeps working while the audit computes.
 //! All jobs run in one task, so the audit never uses more than one core. Findings are reported in job order.
 
+use std::collections::BTreeMap;
+
 use parking_lot::Mutex;
 
 use crate::audit::checks::chips::check_chip_totals;
@@ -13,18 +15,19 @@ use crate::audit::checks::log::orphans::check_queued_leaves;
 use crate::audit::checks::log::tree::{HashedTree, check_tree};
 use crate::audit::checks::missing::report_orphaned_rows;
 use crate::audit::checks::unread_rows::{check_tournament_clocks, report_keys_out_of_range};
-use crate::audit::context::{Findings, Inputs, PAGE};
+use crate::audit::context::{Findings, Inputs, PAGE, Yielder};
 use crate::audit::data::{FindingLocation, Progress};
 use crate::audit::replay::job::{Notes, ReplayJob, Shared};
+use crate::audit::replay::prefetch::{GROUP_SIZE, Prefetched, prefetch_tables, prefetch_wallets};
 use crate::audit::replay::table::check_table;
 use crate::audit::replay::wallet::check_wallet;
 use crate::ledger::{TableId, WalletKey};
-use crate::store::{Row, Store, StoreError, StoredTable, StoredWallet};
+use crate::store::{Row, StoreError, StoredTable, StoredWallet};
 
 /// A part of an audit that can run beside other jobs.
 pub enum Job {
-    Table(Box<Row<TableId, StoredTable>>),
-    Wallet(Row<String, StoredWallet>),
+    Tables(Group<Row<TableId, StoredTable>>),
+    Wallets(Group<Row<String, StoredWallet>>),
     DeckEnvelopes,
     OrphanedRows,
     KeysOutOfRange,
@@ -36,12 +39,27 @@ pub enum Job {
     Seeds,
 }
 
+/// The rows of tables or wallets that one job replays.
+pub struct Group<T> {
+    rows: Vec<T>,
+    /// The number of records and hands to replay.
+    size: u64,
+}
+
 /// The results of one job, or of all finished jobs.
 #[derive(Default)]
 pub struct JobResults {
     pub findings: Findings,
     pub notes: Notes,
     pub tree: Option<HashedTree>,
+}
+
+impl JobResults {
+    fn merge(&mut self, part: JobResults) {
+        self.findings.merge(part.findings);
+        self.notes.merge(part.notes);
+        self.tree = self.tree.take().or(part.tree);
+    }
 }
 
 pub struct Runner<'a> {
@@ -52,7 +70,8 @@ pub struct Runner<'a> {
 impl Runner<'_> {
     pub fn new_replay<'a>(&'a self, results: &'a mut JobResults) -> ReplayJob<'a> {
         let JobResults { findings, notes, .. } = results;
-        ReplayJob { inputs: self.inputs, shared: self.shared, findings, notes, unreported: Progress::default() }
+        let (prefetched, unreported) = (Prefetched::default(), Progress::default());
+        ReplayJob { inputs: self.inputs, shared: self.shared, findings, notes, prefetched, unreported }
     }
 
     pub async fn replay_all_tables(&self, results: &mut JobResults) -> Result<(), StoreError> {
@@ -62,7 +81,13 @@ impl Runner<'_> {
             let page = results.findings.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key);
-            self.run_jobs(page.into_iter().map(|row| Job::Table(Box::new(row))).collect(), results).await?;
+
+            let groups = group_rows(page, |Row { key, row }| {
+                let baseline = self.inputs.starting_baselines().and_then(|start| start.tables.get(key));
+                let checked = baseline.map_or(0, |it| it.record.number.saturating_add(it.hand.number));
+                row.as_ref().map_or(u64::MAX, |row| row.record.seq.0.saturating_add(row.hands).saturating_sub(checked))
+            });
+            self.run_jobs(groups.into_iter().map(Job::Tables).collect(), results).await?;
         }
     }
 
@@ -73,7 +98,9 @@ impl Runner<'_> {
             let page = results.findings.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key.clone());
-            self.run_jobs(page.into_iter().map(Job::Wallet).collect(), results).await?;
+
+            let groups = group_rows(page, |wallet| wallet.row.as_ref().map_or(u64::MAX, |row| row.tip.seq.0));
+            self.run_jobs(groups.into_iter().map(Job::Wallets).collect(), results).await?;
         }
     }
 
@@ -113,12 +140,65 @@ impl Runner<'_> {
         let mut first_error = Ok(());
         done.sort_unstable_by_key(|(position, ..)| *position);
         for (_, part, result) in done {
-            results.findings.merge(part.findings);
-            results.notes.merge(part.notes);
-            results.tree = results.tree.take().or(part.tree);
+            results.merge(part);
             first_error = first_error.and(result);
         }
         first_error
+    }
+
+    async fn replay_tables(
+        &self,
+        group: Group<Row<TableId, StoredTable>>,
+        results: &mut JobResults,
+    ) -> Result<(), StoreError> {
+        let ids: Vec<TableId> = group.rows.iter().map(|table| table.key).collect();
+        let mut prefetched =
+            if group.size <= GROUP_SIZE { prefetch_tables(self.inputs, &ids).await? } else { BTreeMap::new() };
+
+        let mut yielder = Yielder::default();
+        for Row { key, row } in group.rows {
+            // Each table has its own results, because the number of listed findings is limited for each.
+            let mut part = JobResults::default();
+            let row = part.findings.report_if_corrupt(&FindingLocation::table(key), row)?;
+
+            let prefetched = prefetched.remove(&key).unwrap_or_default();
+            let mut replay = ReplayJob { prefetched, ..self.new_replay(&mut part) };
+            let result = check_table(&mut replay, key, row.as_ref()).await;
+            replay.report_progress();
+            results.merge(part);
+            result?;
+            yielder.yield_periodically().await;
+        }
+        Ok(())
+    }
+
+    async fn replay_wallets(
+        &self,
+        group: Group<Row<String, StoredWallet>>,
+        notes: &Notes,
+        results: &mut JobResults,
+    ) -> Result<(), StoreError> {
+        let keys = group.rows.iter().filter_map(|wallet| WalletKey::parse(&wallet.key)).collect();
+        let mut prefetched =
+            if group.size <= GROUP_SIZE { prefetch_wallets(self.inputs, keys).await? } else { BTreeMap::new() };
+
+        let mut yielder = Yielder::default();
+        for Row { key, row } in group.rows {
+            let key = WalletKey::parse(&key);
+            let at = key.clone().map_or_else(FindingLocation::default, FindingLocation::wallet);
+            let row = results.findings.report_if_corrupt(&at, row)?;
+            let Some(key) = key else { continue };
+
+            let mut part = JobResults::default();
+            let prefetched = prefetched.remove(&key).unwrap_or_default();
+            let mut replay = ReplayJob { prefetched, ..self.new_replay(&mut part) };
+            let result = check_wallet(&mut replay, key, row.as_ref(), &notes.leaves).await;
+            replay.report_progress();
+            results.merge(part);
+            result?;
+            yielder.yield_periodically().await;
+        }
+        Ok(())
     }
 
     /// Runs one job. `notes` come from earlier calls of `run_jobs`.
@@ -127,25 +207,8 @@ impl Runner<'_> {
         let findings = &mut results.findings;
 
         match job {
-            Job::Table(table) => {
-                let row = findings.report_if_corrupt(&FindingLocation::table(table.key), table.row)?;
-
-                let mut replay = self.new_replay(results);
-                let result = check_table(&mut replay, table.key, row.as_ref()).await;
-                replay.report_progress();
-                result.map(drop)
-            }
-            Job::Wallet(Row { key, row }) => {
-                let player = WalletKey::parse(&key);
-                let at = player.clone().map_or_else(FindingLocation::default, FindingLocation::wallet);
-                let row = findings.report_if_corrupt(&at, row)?;
-                let Some(player) = player else { return Ok(()) };
-
-                let mut replay = self.new_replay(results);
-                let result = check_wallet(&mut replay, player, row.as_ref(), &notes.leaves).await;
-                replay.report_progress();
-                result
-            }
+            Job::Tables(group) => self.replay_tables(group, results).await,
+            Job::Wallets(group) => self.replay_wallets(group, notes, results).await,
             Job::DeckEnvelopes => check_all_deck_envelopes(inputs, findings).await,
             Job::OrphanedRows => report_orphaned_rows(inputs, findings).await,
             Job::KeysOutOfRange => report_keys_out_of_range(inputs, findings).await,
@@ -159,24 +222,18 @@ impl Runner<'_> {
     }
 }
 
-/// Counts all tables, hands and wallets. Stops counting at a store error, which the audit itself will hit later.
-pub async fn count_streams(store: &dyn Store) -> u64 {
-    let mut streams = 0_u64;
-    let mut after = None;
-    while let Ok(page) = store.tables(after, PAGE).await
-        && let Some(last) = page.last()
-    {
-        after = Some(last.key);
-        let hands = page.iter().filter_map(|table| table.row.as_ref().ok()).map(|table| table.hands);
-        streams = hands.fold(streams + page.len() as u64, u64::saturating_add);
+/// Puts consecutive rows into groups of at most `GROUP_SIZE`. A row that is larger than that has a group of its own.
+fn group_rows<T>(rows: Vec<T>, size_of: impl Fn(&T) -> u64) -> Vec<Group<T>> {
+    let mut groups: Vec<Group<T>> = Vec::new();
+    for row in rows {
+        let size = size_of(&row);
+        match groups.last_mut().filter(|group| group.size.saturating_add(size) <= GROUP_SIZE) {
+            Some(group) => {
+                group.size += size;
+                group.rows.push(row);
+            }
+            None => groups.push(Group { rows: vec![row], size }),
+        }
     }
-
-    let mut after = None;
-    while let Ok(page) = store.wallets(after.as_deref(), PAGE).await
-        && let Some(last) = page.last()
-    {
-        after = Some(last.key.clone());
-        streams += page.len() as u64;
-    }
-    streams
+    groups
 }

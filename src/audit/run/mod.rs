@@ -4,9 +4,10 @@ mod jobs;
 
 use std::mem::take;
 
-use jobs::{Job, JobResults, Runner, count_streams};
+use jobs::{Job, JobResults, Runner};
 use parking_lot::Mutex;
 
+use super::checks::answers::DealerAnswers;
 use super::checks::books::replayed::ReplayedBooks;
 use super::checks::decks::seeds::SEED_WINDOW;
 use super::checks::log::orphans::report_unmatched_leaves;
@@ -56,6 +57,7 @@ pub async fn run_audit(
         Err(error) => return (results.findings.finish(), Err(error)),
     };
     let reports = ExpectedReports::begin(&inputs).await;
+    let answers = Box::pin(DealerAnswers::read(&inputs)).await;
     let (log_state, staff, stops) = match read_log_and_staff(&inputs, &mut results.findings).await {
         Ok(read) => read,
         Err(error) => return (results.findings.finish(), Err(error)),
@@ -63,7 +65,14 @@ pub async fn run_audit(
     let parts = inputs.store.parts();
     let log = log_state.as_ref().map(|state| LogSnapshot { store: parts.log, reads: parts.log_audit, state });
 
-    let shared = Shared { staff: staff.as_ref(), stops: &stops, reports: &reports, books, add_progress: &add_progress };
+    let shared = Shared {
+        staff: staff.as_ref(),
+        stops: &stops,
+        reports: &reports,
+        answers: &answers,
+        books,
+        add_progress: &add_progress,
+    };
     let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared };
     let result = match inputs.scope.only {
         Some(table) => audit_one_table(&runner, &mut results, table).await,
@@ -100,7 +109,8 @@ async fn audit_database(
 ) -> Result<FinishedAudit, StoreError> {
     let Runner { inputs, shared } = *runner;
     let checked_before = inputs.starting_baselines().map_or(0, Baselines::hand_count);
-    let streams = count_streams(inputs.store).await.saturating_sub(checked_before);
+    // The count is only for the progress. If the store fails, the audit itself will notice that.
+    let streams = inputs.store.parts().log_audit.count_streams().await.unwrap_or(0).saturating_sub(checked_before);
     (shared.add_progress)(Progress { streams, ..Progress::default() });
 
     // This comes first, because a missing partition causes other findings that look like fraud.
@@ -132,6 +142,7 @@ async fn audit_database(
     report_unmatched_leaves(inputs, findings, tree.as_ref(), take(&mut notes.leaves)).await?;
     if inputs.reads_all_hands() {
         shared.reports.check_reports(inputs, findings).await?;
+        shared.answers.compare_answers(inputs, findings).await?;
     }
 
     // These come after the reports, whose check reads all records again if there is any finding.
@@ -184,7 +195,7 @@ fn take_baselines(inputs: &Inputs<'_>, results: &mut JobResults) -> Option<Basel
 
     // Drop the tables and wallets that have no leaf under the log's stored head yet, because a failover may still lose
     // them.
-    tables.retain(|_, baseline| *baseline != TableBaseline::default());
+    tables.retain(|_, baseline| **baseline != TableBaseline::default());
     wallets.retain(|_, baseline| *baseline != WalletBaseline::default());
     let log = results.tree.take()?.resume_point?;
     Some(Baselines { log, tables, wallets, opened_decks, pins, ..Baselines::default() })

@@ -1,10 +1,12 @@
 //! The format of the state file. It consists of JSON lines: the first is a header, and the last is a checksum.
 
 use std::collections::BTreeMap;
-use std::io::Read;
-use std::str::Lines;
+use std::io::{self, BufRead, BufReader, Read, Write};
+use std::sync::Arc;
 
 use anyhow::{anyhow, ensure};
+use encoding_rs::UTF_8;
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
@@ -19,7 +21,6 @@ use crate::audit::data::{
 };
 use crate::evidence::{Frontier, TreeHash};
 use crate::ledger::{TableId, WalletKey};
-use crate::text::encoding;
 
 /// A line of the state file. Only the formats of `Table` and `Wallet` may change between versions, because `--full`
 /// must be able to read all other lines, whichever version wrote them.
@@ -55,20 +56,22 @@ enum Line {
 }
 
 /// A state file grows with its room, and so has no size limit. Any other file is rejected by its first bytes.
-pub fn read(mut file: impl Read, extent: Extent) -> anyhow::Result<State> {
+pub fn read(file: impl Read, extent: Extent) -> anyhow::Result<State> {
     const START_BYTES: u64 = 128;
 
-    let mut bytes = Vec::new();
-    (&mut file).take(START_BYTES).read_to_end(&mut bytes)?;
-    ensure!(encoding::decode(&bytes).text.trim_start().starts_with(r#"{"razz_audit_state""#), damaged_file_error());
+    let mut text = DecodeReaderBytesBuilder::new().encoding(Some(UTF_8)).bom_override(true).build(file);
+    let mut start = Vec::new();
+    (&mut text).take(START_BYTES).read_to_end(&mut start)?;
+    let start = start.trim_ascii_start();
+    ensure!(start.starts_with(br#"{"razz_audit_state""#), damaged_file_error());
 
-    file.read_to_end(&mut bytes)?;
-    decode(&encoding::decode(&bytes).strict().map_err(|_| damaged_file_error())?, extent)
+    decode(CheckedLines { lines: BufReader::new(start.chain(text)).lines(), sum: Sha256::new() }, extent)
 }
 
-pub fn encode(
+pub fn write(
     State { house, last_full_check, has_compared_reports, baselines, findings, reported_warnings }: &State,
-) -> serde_json::Result<String> {
+    mut file: impl Write,
+) -> io::Result<()> {
     let header = Line::RazzAuditState {
         checks: CHECKS_VERSION,
         house: house.clone(),
@@ -81,7 +84,7 @@ pub fn encode(
         decks: Some(baselines.opened_decks.iter().map(|(id, decks)| (id.to_string(), decks.clone())).collect()),
     };
     let findings = findings.0.iter().cloned().map(Line::Finding);
-    let tables = baselines.tables.iter().map(|(id, baseline)| Line::Table(id.to_string(), Box::new(*baseline)));
+    let tables = baselines.tables.iter().map(|(id, baseline)| Line::Table(id.to_string(), Box::new(**baseline)));
     let wallets = baselines.wallets.iter().map(|(key, baseline)| Line::Wallet(key.as_str().to_owned(), *baseline));
     let staff = baselines.staff.iter().map(|(number, versions)| Line::Staff(*number, versions.clone()));
 
@@ -89,13 +92,18 @@ pub fn encode(
     let rest =
         staff.chain(books).chain(baselines.signed_size.map(Line::SignedSize)).chain(encode_pins(&baselines.pins));
 
-    let mut text = String::new();
+    let mut sum = Sha256::new();
+    let mut text = Vec::new();
     for line in [header].into_iter().chain(findings).chain(tables).chain(wallets).chain(rest) {
-        text.extend([&serde_json::to_string(&line)?, "\n"]);
+        text.clear();
+        serde_json::to_writer(&mut text, &line)?;
+        text.push(b'\n');
+        sum.update(&text);
+        file.write_all(&text)?;
     }
 
-    let last = serde_json::to_string(&Line::Sha256(checksum(text.lines())))?;
-    Ok(text + &last + "\n")
+    writeln!(file, "{}", serde_json::to_string(&Line::Sha256(hex::encode(sum.finalize())))?)?;
+    file.flush()
 }
 
 fn encode_pins(Pins { transfer_times, end_numbers, creation_times }: &Pins) -> impl Iterator<Item = Line> {
@@ -104,8 +112,7 @@ fn encode_pins(Pins { transfer_times, end_numbers, creation_times }: &Pins) -> i
     transfers.chain(ends).chain(creation_times.iter().map(|(id, time)| Line::CreationTime(id.to_string(), *time)))
 }
 
-fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
-    let mut lines = verify_and_strip_checksum(text)?;
+fn decode(mut lines: CheckedLines<impl BufRead>, extent: Extent) -> anyhow::Result<State> {
     let Some(Line::RazzAuditState {
         checks,
         house,
@@ -116,18 +123,12 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
         leaves,
         subtrees,
         decks,
-    }) = lines.next().and_then(parse_line)
+    }) = lines.next_line()?
     else {
         return Err(damaged_file_error());
     };
 
     let is_compatible = (MIN_CHECKS_VERSION..=CHECKS_VERSION).contains(&checks);
-    ensure!(
-        is_compatible || extent == Extent::Full,
-        "the file cannot be used for an incremental check, because it was written by version {checks} of the checks \
-         and this program has version {CHECKS_VERSION}: add --full"
-    );
-
     let mut state = State { house, last_full_check, has_compared_reports, reported_warnings, ..State::default() };
     state.baselines.has_checked_schema = has_checked_schema;
     state.baselines.log = decode_frontier(leaves, &subtrees).ok_or_else(damaged_file_error)?;
@@ -135,8 +136,9 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     let table = |id: &str| parse_table_id(id).ok_or_else(damaged_file_error);
     let wallet = |key: &str| WalletKey::parse(key).ok_or_else(damaged_file_error);
     let baselines = &mut state.baselines;
-    for line in lines.map(parse_line) {
-        match line {
+    loop {
+        match lines.next_line()? {
+            Some(Line::Sha256(_)) => break,
             Some(Line::Finding(finding)) => state.findings.0.push(finding),
             Some(Line::Staff(number, versions)) => _ = baselines.staff.insert(number, versions),
             Some(Line::ClosedBooks(books)) => baselines.closed_books = books,
@@ -146,11 +148,17 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
             Some(Line::CreationTime(id, time)) => _ = baselines.pins.creation_times.insert(table(&id)?, time),
             // Table and wallet lines can differ between versions, and a full check works without them.
             _ if !is_compatible => {}
-            Some(Line::Table(id, baseline)) => _ = baselines.tables.insert(table(&id)?, *baseline),
+            Some(Line::Table(id, baseline)) => _ = baselines.tables.insert(table(&id)?, Arc::from(baseline)),
             Some(Line::Wallet(key, baseline)) => _ = baselines.wallets.insert(wallet(&key)?, baseline),
             _ => return Err(damaged_file_error()),
         }
     }
+
+    ensure!(
+        is_compatible || extent == Extent::Full,
+        "the file cannot be used for an incremental check, because it was written by version {checks} of the checks \
+         and this program has version {CHECKS_VERSION}: add --full"
+    );
 
     state.baselines.opened_decks =
         decode_opened_decks(decks, &state.baselines.tables).ok_or_else(damaged_file_error)?;
@@ -161,17 +169,26 @@ fn decode(text: &str, extent: Extent) -> anyhow::Result<State> {
     Ok(state)
 }
 
-/// Verifies the checksum in the last line, and returns the other lines.
-fn verify_and_strip_checksum(text: &str) -> anyhow::Result<Lines<'_>> {
-    let mut lines = text.trim().lines();
-    match lines.next_back().and_then(parse_line) {
-        Some(Line::Sha256(sum)) if sum == checksum(lines.clone()) => Ok(lines),
-        _ => Err(damaged_file_error()),
-    }
+/// Reads a file line by line, so that the text of a large room is never in memory.
+struct CheckedLines<R> {
+    lines: io::Lines<R>,
+    /// The checksum of the lines so far. It leaves out their line endings, which may be converted in a copy.
+    sum: Sha256,
 }
 
-fn parse_line(line: &str) -> Option<Line> {
-    serde_json::from_str(line).ok()
+impl<R: BufRead> CheckedLines<R> {
+    /// Returns the next line, or `None` if its format is unknown. Returns the checksum only if it is right and ends the
+    /// file, so the lines before it must not be trusted until then.
+    fn next_line(&mut self) -> anyhow::Result<Option<Line>> {
+        let text = self.lines.next().ok_or_else(damaged_file_error)??;
+        let line = serde_json::from_str(&text).ok();
+        if let Some(Line::Sha256(sum)) = &line {
+            let is_last = self.lines.all(|rest| rest.is_ok_and(|rest| rest.trim().is_empty()));
+            ensure!(is_last && *sum == hex::encode(self.sum.clone().finalize()), damaged_file_error());
+        }
+        self.sum.update(text + "\n");
+        Ok(line)
+    }
 }
 
 fn decode_frontier(leaves: u64, subtrees: &[String]) -> Option<Frontier> {
@@ -183,7 +200,7 @@ fn decode_frontier(leaves: u64, subtrees: &[String]) -> Option<Frontier> {
 /// Returns `None` if a table ID is invalid.
 fn decode_opened_decks(
     in_header: Option<BTreeMap<String, OpenedDecks>>,
-    tables: &BTreeMap<TableId, TableBaseline>,
+    tables: &BTreeMap<TableId, Arc<TableBaseline>>,
 ) -> Option<BTreeMap<TableId, OpenedDecks>> {
     let Some(in_header) = in_header else {
         // Files up to version 0.4.0 have only a count of the opened decks.
@@ -204,9 +221,4 @@ fn damaged_file_error() -> anyhow::Error {
 
 fn parse_table_id(text: &str) -> Option<TableId> {
     Uuid::parse_str(text).ok().map(|id| TableId(id.into_bytes()))
-}
-
-/// Computes a checksum of the lines without their line endings, which may be converted when the file is copied.
-fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> String {
-    hex::encode(lines.fold(Sha256::new(), |sum, line| sum.chain_update(line).chain_update("\n")).finalize())
 }

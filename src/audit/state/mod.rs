@@ -7,7 +7,7 @@ mod history;
 mod run;
 mod saved_findings;
 
-pub use format::{encode, read};
+pub use format::{read, write};
 pub use history::{EarlierRuns, ReportedWarnings, State};
 pub use run::{CompletedRun, HouseIdentity};
 pub use saved_findings::{

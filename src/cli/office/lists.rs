@@ -1,16 +1,14 @@
 //! The list commands: `tables`, `hands`, `wallets`, `transfers`, `payments`, `table-history` and `staff-records`.
 
 use jiff::tz::TimeZone;
-use uuid::Uuid;
 
-use super::names::TableNames;
+use super::names::{TableNames, resolve_table_id};
 use super::options::{Format, ListArgs, ListCurrencyArgs};
 use super::printer::ListLayout;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::period::PeriodArgs;
 use crate::cli::args::{parse_player, zone};
 use crate::cli::output::{advise, warn};
-use crate::client::FailedCall;
 use crate::engine::PlayerId;
 use crate::lists::{books, records};
 use crate::pb;
@@ -52,27 +50,11 @@ impl FilterArgs {
     }
 }
 
-/// Resolves `table`, which is an ID or a name, to a table ID. The ID is empty if `table` is `None`. Also returns the
-/// table names to use in the output.
-async fn find_table(
-    service: &Service,
-    table: Option<&str>,
-    currency: Option<&str>,
-) -> anyhow::Result<(String, TableNames)> {
-    let id = match table.map(|text| Uuid::try_parse(text).map_err(|_| text)).transpose() {
-        Ok(id) => id.map(|id| id.to_string()).unwrap_or_default(),
-        Err(name) => {
-            let names = TableNames::read_all(service, currency).await?;
-            return Ok((names.find_id_by_name(name)?, names));
-        }
-    };
-
-    match TableNames::read_newest(service, currency).await {
-        // The cashier role is allowed to list transfers but not tables, so fall back to printing table IDs.
-        Err(error) if error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.reason == "NOT_ALLOWED") => {
-            Ok((id, TableNames::default()))
-        }
-        names => Ok((id, names?)),
+/// Resolves `table`, which is an ID or a name, to a table ID. The ID is empty if `table` is `None`.
+async fn find_table(service: &Service, table: Option<&str>, currency: Option<&str>) -> anyhow::Result<String> {
+    match table {
+        Some(table) => resolve_table_id(service, table, currency).await,
+        None => Ok(String::new()),
     }
 }
 
@@ -169,7 +151,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
 
     // With `--table` but no `--currency`, the table may be in any currency.
     let currency = filter.selected_currency(&args.list).filter(|name| args.table.is_none() || !name.is_empty());
-    let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
+    let table_id = find_table(&service, args.table.as_deref(), currency).await?;
 
     let [start_time, end_time] = period.bounds();
     let wanted = pb::HandFilter {
@@ -183,7 +165,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
 
-    let layout = filter.list_layout("Hands", currency).with_period(&period).with_table_names(names);
+    let layout = filter.list_layout("Hands", currency).with_period(&period);
     layout.print(args.list.format(), records::HANDS, pages, Ok).await
 }
 
@@ -235,7 +217,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     let service = args.service.connect().await?;
 
     let currency = filter.selected_currency(&args.list).filter(|name| args.table.is_none() || !name.is_empty());
-    let (table_id, names) = find_table(&service, args.table.as_deref(), currency).await?;
+    let table_id = find_table(&service, args.table.as_deref(), currency).await?;
 
     let [start_time, end_time] = period.bounds();
     let request = pb::ListTransfersRequest {
@@ -249,7 +231,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
 
-    let layout = filter.list_layout("Transfers", currency).with_period(&period).with_table_names(names);
+    let layout = filter.list_layout("Transfers", currency).with_period(&period);
     let columns = if args.list.format() == Format::Csv { records::TRANSFERS } else { records::TRANSFERS_WITH_SEIZED };
     layout.print(args.list.format(), columns, pages, Ok).await
 }
@@ -322,7 +304,9 @@ pub(in crate::cli) struct TableHistoryArgs {
 /// Prints the changes to a table.
 pub(in crate::cli) async fn list_table_history(args: &TableHistoryArgs) -> anyhow::Result<u8> {
     let service = args.service.connect().await?;
-    let (table_id, names) = find_table(&service, Some(&args.table), None).await?;
+    let table_id = resolve_table_id(&service, &args.table, None).await?;
+    let mut names = TableNames::default();
+    names.look_up(&service, vec![table_id.clone()]).await?;
     let layout = ListLayout::new(&format!("History of table {}", names.label(&table_id)), None)
         .with_time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
     let request = pb::ListTableChangesRequest { table_id, ..Default::default() };

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 
 use anyhow::bail;
+use uuid::Uuid;
 
 use super::options::NO_LIMIT;
 use super::service::Service;
+use crate::client::FailedCall;
+use crate::lists::table_names::look_up_names;
 use crate::pb;
 use crate::text::escape_for_terminal;
 
-/// How many of the newest tables are shown by name rather than by ID. The limit bounds the number of calls needed to
-/// look up names.
-const MAX_NAMED_TABLES: usize = 5000;
-
+/// The names of the tables that a list has shown so far.
 #[derive(Default)]
 pub(super) struct TableNames {
     pub by_id: BTreeMap<String, String>,
@@ -21,64 +21,73 @@ pub(super) struct TableNames {
 }
 
 impl TableNames {
-    /// Reads the names of the newest tables in a currency. `None` means all currencies.
-    pub async fn read_newest(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
-        TableNames::read(service, currency, MAX_NAMED_TABLES).await
-    }
+    /// Reads the names of those of these tables that are not known yet.
+    pub async fn look_up(&mut self, service: &Service, ids: Vec<String>) -> anyhow::Result<()> {
+        let is_denied =
+            |error: &anyhow::Error| error.downcast_ref().is_some_and(|it: &FailedCall| it.reason == "NOT_ALLOWED");
+        let mut new = BTreeMap::new();
+        let ids = ids.into_iter().filter(|id| !self.by_id.contains_key(id)).collect();
+        match look_up_names(&mut new, ids, |request| service.call(request)).await {
+            // The cashier role may list transfers but not tables, and so sees only their IDs.
+            Err(error) if is_denied(&error) => {}
+            result => result?,
+        }
 
-    /// Reads the names of all tables, which [`TableNames::find_id_by_name`] requires.
-    pub async fn read_all(service: &Service, currency: Option<&str>) -> anyhow::Result<TableNames> {
-        TableNames::read(service, currency, NO_LIMIT).await
-    }
-
-    async fn read(service: &Service, currency: Option<&str>, limit: usize) -> anyhow::Result<TableNames> {
-        let request = pb::ListTablesRequest {
-            include_closed: true,
-            all_currencies: currency.is_none(),
-            currency: currency.unwrap_or_default().to_owned(),
-            ..Default::default()
-        };
-        let (_, mut pages) = service.list(request, limit).await?;
-
-        let mut names = TableNames::default();
-        while let Some(tables) = pages.next().await? {
-            for table in tables {
-                let name = table.settings.unwrap_or_default().display_name;
-                if !name.trim().is_empty() {
-                    *names.name_counts.entry(name.clone()).or_default() += 1;
-                    names.by_id.insert(table.table_id, name);
-                }
+        for (id, mut name) in new {
+            if name.trim().is_empty() {
+                name.clear();
+            }
+            if self.by_id.insert(id, name.clone()).is_none() && !name.is_empty() {
+                *self.name_counts.entry(name).or_default() += 1;
             }
         }
-        Ok(names)
+        Ok(())
     }
 
-    /// Returns the table's name, or an empty string if it is unknown.
-    fn name(&self, id: &str) -> &str {
-        self.by_id.get(id).map_or("", String::as_str)
-    }
-
-    /// Returns the label to print for a table. A unique name is printed alone, and a shared name is printed with the
-    /// ID. A table without a known name is labelled by its ID.
+    /// Returns the label to print for a table. A name is printed alone, unless another table in the list has it too.
+    /// A table without a known name is labelled by its ID.
     pub fn label(&self, id: &str) -> String {
-        let name = self.name(id);
+        let name = self.by_id.get(id).map_or("", String::as_str);
         match self.name_counts.get(name) {
             None => id.to_owned(),
             Some(1) => name.to_owned(),
             Some(_) => format!("{name} ({id})"),
         }
     }
+}
 
-    /// Returns the ID of the table with this name, ignoring case. Fails unless exactly one table matches.
-    pub fn find_id_by_name(&self, name: &str) -> anyhow::Result<String> {
-        let wanted = name.trim().to_lowercase();
-        let found = self.by_id.iter().filter(|(_, known)| known.trim().to_lowercase() == wanted);
-        let ids: Vec<&str> = found.map(|(id, _)| id.as_str()).collect();
-        let name = escape_for_terminal(name);
-        match ids[..] {
-            [id] => Ok(id.to_owned()),
-            [] => bail!("no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and IDs"),
-            _ => bail!("{} tables are named \"{name}\". Specify one by its ID:\n{}", ids.len(), ids.join("\n")),
-        }
+/// Returns the ID of the table with this ID or name. A name is compared, ignoring case, with those of all tables in
+/// `currency`, or in any if that is `None`. Exactly one must match.
+pub(super) async fn resolve_table_id(
+    service: &Service,
+    id_or_name: &str,
+    currency: Option<&str>,
+) -> anyhow::Result<String> {
+    if let Ok(id) = Uuid::try_parse(id_or_name) {
+        return Ok(id.to_string());
+    }
+
+    let request = pb::ListTablesRequest {
+        include_closed: true,
+        all_currencies: currency.is_none(),
+        currency: currency.unwrap_or_default().to_owned(),
+        ..Default::default()
+    };
+    let (_, mut pages) = service.list(request, NO_LIMIT).await?;
+
+    let wanted = id_or_name.trim().to_lowercase();
+    let has_name =
+        |settings: &pb::TableSettings| !wanted.is_empty() && settings.display_name.trim().to_lowercase() == wanted;
+    let mut ids = Vec::new();
+    while let Some(tables) = pages.next().await? {
+        ids.extend(tables.into_iter().filter(|it| it.settings.as_ref().is_some_and(has_name)).map(|it| it.table_id));
+    }
+    ids.sort();
+
+    let name = escape_for_terminal(id_or_name);
+    match &ids[..] {
+        [id] => Ok(id.clone()),
+        [] => bail!("no table is named \"{name}\": `razz-dealer tables --include-closed` lists names and IDs"),
+        _ => bail!("{} tables are named \"{name}\". Specify one by its ID:\n{}", ids.len(), ids.join("\n")),
     }
 }

@@ -14,6 +14,7 @@ use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{advise, warn, write};
 use crate::client::ListCall;
 use crate::engine::PlayerId;
+use crate::lists::table_names::find_named_tables;
 use crate::lists::{Cell, Column, csv_header, csv_line, csv_row};
 use crate::pb;
 use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_rtl};
@@ -152,10 +153,6 @@ impl ListLayout {
         ListLayout { note, ..self }
     }
 
-    pub fn with_table_names(self, names: TableNames) -> ListLayout {
-        ListLayout { names, ..self }
-    }
-
     /// Adds a field to the JSON object.
     pub fn with_json_field(mut self, key: &'static str, value: impl Into<Value>) -> ListLayout {
         self.fields.push((key, value.into()));
@@ -234,7 +231,11 @@ impl ListLayout {
     ) -> anyhow::Result<u8> {
         let mut printer = Printer::new(self, format, columns);
         while let Some(page) = pages.next().await? {
-            rows(page)?.iter().for_each(|row| printer.add(row));
+            let rows = rows(page)?;
+            printer.layout.names.look_up(pages.service, find_named_tables(columns, &rows)).await?;
+            for row in &rows {
+                printer.add(row);
+            }
             if !printer.flush() {
                 return Ok(report_omissions(&printer.layout, &pages));
             }

@@ -2,9 +2,8 @@
 
 use anyhow::bail;
 use clap::builder::NonEmptyStringValueParser;
-use uuid::Uuid;
 
-use super::names::TableNames;
+use super::names::resolve_table_id;
 use super::service::{Service, ServiceArgs};
 use crate::cli::args::staff::{describe_stop, new_request_id};
 use crate::cli::args::{parse_chips, parse_currency, parse_player};
@@ -216,13 +215,13 @@ pub(in crate::cli) async fn run(change: StaffCommand) -> anyhow::Result<u8> {
         StaffCommand::Seize(args) => seize(args, request_id).await?,
         StaffCommand::Pause { table, args: RequiredReasonArgs { reason, service } } => {
             let service = service.connect().await?;
-            let table_id = resolve_table_id(&service, &table).await?;
+            let table_id = resolve_table_id(&service, &table, None).await?;
             let response = service.call(pb::PauseTournamentRequest { table_id, reason, request_id }).await?;
             print_outcome(response.record, &format!("the tournament of table {table} is paused"))
         }
         StaffCommand::Resume { table, args: OptionalReasonArgs { reason, service } } => {
             let service = service.connect().await?;
-            let table_id = resolve_table_id(&service, &table).await?;
+            let table_id = resolve_table_id(&service, &table, None).await?;
             let response = service.call(pb::ResumeTournamentRequest { table_id, reason, request_id }).await?;
             let is_stopped = response.table.is_some_and(|table| table.play_stopped);
             let when = if is_stopped { " after `razz-dealer resume-play`, because play is stopped" } else { "" };
@@ -372,13 +371,6 @@ fn print_cases(open: &[pb::OpenCase]) {
         let id = if case.case_id.is_empty() { format!("{SHARED_CASE:?}") } else { case.case_id.clone() };
         let block = if case.block_withdrawals { ", blocks withdrawals" } else { "" };
         say!("  open case {}{block}: {}", escape_for_terminal(&id), escape_for_terminal(&case.reason));
-    }
-}
-
-async fn resolve_table_id(service: &Service, id_or_name: &str) -> anyhow::Result<String> {
-    match Uuid::try_parse(id_or_name) {
-        Ok(id) => Ok(id.to_string()),
-        Err(_) => TableNames::read_all(service, None).await?.find_id_by_name(id_or_name),
     }
 }
 

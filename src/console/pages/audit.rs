@@ -44,7 +44,7 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
     let request =
         pb::ListDeckOpeningsRequest { page_size: 25, page_token: context.param("opened-decks"), ..Default::default() };
     let page = call!(context, audits.list_deck_openings(request))?;
-    let names = TableNames::load(context).await;
+    let names = TableNames::load(context, page.openings.iter().map(|it| it.table_id.clone()).collect()).await;
 
     let rows = page.openings.iter().map(|opening| {
         // The ID is empty if the hand is missing, so there is nothing to link to.

@@ -11,13 +11,12 @@ use crate::client::{Pager, Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
+use crate::lists::table_names::find_named_tables;
 use crate::lists::{Column, csv_header, csv_row, records, reports};
 use crate::pb;
 
 const PAGE_SIZE: i32 = 1000;
 const MAX_BYTES: usize = 64 << 20;
-/// The number of pages of table names to load. As on the command line, this covers the newest 5,000 tables.
-const TABLE_NAME_PAGES: usize = 5;
 
 /// Defines the function `file`, which serves a list as CSV. Each entry gives the list's name, its columns and its API
 /// call. The expression after `=>` returns the rows of one response, and whether they are complete.
@@ -30,12 +29,13 @@ macro_rules! lists {
             match name.strip_suffix(".csv") {
                 $(Some($name) => async move {
                     let mut request = $request;
-                    let mut sheet = CsvBuilder::new($context, $columns).await?;
+                    let mut sheet = CsvBuilder::new($columns);
                     (request.page_size, request.page_token) = (PAGE_SIZE, String::new());
                     let mut pages = Pager::new(request);
                     let fetch = |request| async move { call!($context, $service.$method(request)) };
                     while let Some($page) = pages.next(fetch).await? {
-                        sheet.add_rows($context, $rows)?;
+                        let (rows, is_complete) = $rows;
+                        sheet.add_rows($context, Vec::from_iter(rows), is_complete).await?;
                     }
 
                     let name = format!("{}{}.csv", $name, if sheet.is_complete { "" } else { "-incomplete" });
@@ -119,38 +119,17 @@ struct CsvBuilder<R: 'static> {
 }
 
 impl<R> CsvBuilder<R> {
-    async fn new(page: &PageContext, columns: &'static [Column<R>]) -> PageResult<Self> {
-        let has_names = columns.iter().any(|column| column.key == "table_name") && page.may_call("ListTables");
-        let names = if has_names { load_table_names(page).await? } else { BTreeMap::new() };
-        Ok(CsvBuilder { columns, names, text: csv_header(columns), is_complete: true })
+    fn new(columns: &'static [Column<R>]) -> Self {
+        CsvBuilder { columns, names: BTreeMap::new(), text: csv_header(columns), is_complete: true }
     }
 
-    fn add_rows(
-        &mut self,
-        page: &PageContext,
-        (rows, is_complete): (impl IntoIterator<Item = R>, bool),
-    ) -> PageResult<()> {
+    async fn add_rows(&mut self, page: &PageContext, rows: Vec<R>, is_complete: bool) -> PageResult<()> {
+        let ids = find_named_tables(self.columns, &rows);
+        lobby::add_table_names(page, &mut self.names, ids).await?;
+
         self.is_complete &= is_complete;
         self.text.extend(rows.into_iter().map(|row| csv_row(self.columns, &row, &page.console.time_zone, &self.names)));
         let why = "this file would be larger than 64 MiB: choose fewer days, or use the command line";
         if self.text.len() > MAX_BYTES { Err(Problem::new(ProblemKind::Refused, why)) } else { Ok(()) }
     }
-}
-
-async fn load_table_names(context: &PageContext) -> PageResult<BTreeMap<String, String>> {
-    let mut pages = Pager::new(pb::ListTablesRequest {
-        include_closed: true,
-        all_currencies: true,
-        page_size: PAGE_SIZE,
-        ..Default::default()
-    });
-
-    let mut names = BTreeMap::new();
-    for _ in 0..TABLE_NAME_PAGES {
-        let Some(page) = pages.next(|request| async move { call!(context, tables.list_tables(request)) }).await? else {
-            break;
-        };
-        names.extend(page.tables.into_iter().filter_map(|table| Some((table.table_id, table.settings?.display_name))));
-    }
-    Ok(names)
 }

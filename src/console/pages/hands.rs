@@ -13,9 +13,9 @@ use crate::pb::{self, HandStatus};
 
 pub async fn page(page: &PageContext) -> PageResult {
     page.require_permission("ListHands")?;
-    let names = TableNames::load(page).await;
     let table = page.params.get("table");
-    let hands = async { render_list(page, &names, parse_filter(page)?, 30).await };
+    let names = TableNames::load(page, vec![table.to_owned()]).await;
+    let hands = async { render_list(page, parse_filter(page)?, 30).await };
     let fields = [("player", "Player"), ("from", "First day"), ("to", "Last day")];
     let content = html! {
         h1 { "Hands" @if uuid::Uuid::try_parse(table).is_ok() { " at " (names.link(page, table)) } }
@@ -34,15 +34,11 @@ pub fn parse_filter(page: &PageContext) -> PageResult<pb::HandFilter> {
 
 /// Renders a list of hands. The last column is the player's result if the list is for one player, and the rake
 /// otherwise.
-pub async fn render_list(
-    context: &PageContext,
-    names: &TableNames,
-    filter: pb::HandFilter,
-    page_size: i32,
-) -> PageResult<Markup> {
+pub async fn render_list(context: &PageContext, filter: pb::HandFilter, page_size: i32) -> PageResult<Markup> {
     let player = if filter.player_id.is_empty() { &context.caller.player_id } else { &filter.player_id }.clone();
     let request = pb::ListHandsRequest { filter: Some(filter), page_size, page_token: context.param("hands") };
     let page = call!(context, histories.list_hands(request))?;
+    let names = TableNames::load(context, page.hands.iter().map(|it| it.table_id.clone()).collect()).await;
 
     let rows = page.hands.iter().map(|hand| {
         let own = hand.players.iter().find(|dealt| dealt.player_id == player);

@@ -1,32 +1,43 @@
 //! Renders lists of tables, and looks up table names.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 
 use crate::console::context::PageContext;
 use crate::console::html::{format, links, terms, widgets};
+use crate::console::http::PageResult;
+use crate::lists::table_names::look_up_names;
 use crate::pb;
 
-/// The names of the newest tables. Any other table is labelled with the last characters of its ID.
-pub struct TableNames(Vec<pb::TableSummary>);
+/// The names of the tables that a page shows. A table without one is labelled with the last characters of its ID.
+pub struct TableNames(BTreeMap<String, String>);
 
 impl TableNames {
-    pub async fn load(page: &PageContext) -> TableNames {
-        let mut tables = Vec::new();
-        // If the first page is full, make a second request for just the open tables, because closed tables may have
-        // crowded them out.
-        for include_closed in [true, false] {
-            if page.may_call("ListTables") && (include_closed || tables.len() == 100) {
-                let request = pb::ListTablesRequest { include_closed, all_currencies: true, ..Default::default() };
-                tables.extend(call!(page, tables.list_tables(request)).unwrap_or_default().tables);
-            }
-        }
-        TableNames(tables)
+    pub async fn load(page: &PageContext, ids: Vec<String>) -> TableNames {
+        let mut names = BTreeMap::new();
+        // The page is still useful without the names.
+        _ = add_table_names(page, &mut names, ids).await;
+        TableNames(names)
     }
 
     pub fn link(&self, page: &PageContext, id: &str) -> Markup {
-        let settings = self.0.iter().find(|table| table.table_id == id).and_then(|table| table.settings.as_ref());
-        html! { @if !id.is_empty() { (links::table(page, id, &format::table_name(id, settings))) } }
+        let display_name = self.0.get(id).cloned().unwrap_or_default();
+        let settings = pb::TableSettings { display_name, ..Default::default() };
+        html! { @if !id.is_empty() { (links::table(page, id, &format::table_name(id, Some(&settings)))) } }
     }
+}
+
+/// Adds the names of these tables to `names`, if the visitor may list tables.
+pub async fn add_table_names(
+    page: &PageContext,
+    names: &mut BTreeMap<String, String>,
+    ids: Vec<String>,
+) -> PageResult<()> {
+    if !page.may_call("ListTables") {
+        return Ok(());
+    }
+    look_up_names(names, ids, |request| async move { call!(page, tables.list_tables(request)) }).await
 }
 
 pub fn list_tables_request(page: &PageContext) -> pb::ListTablesRequest {

@@ -35,7 +35,7 @@ pub async fn pair_page(page: &PageContext) -> PageResult {
 async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
     let request = pair_report_request(page)?;
     let report = call!(page, reports.get_pair_report(request))?;
-    let names = TableNames::load(page).await;
+    let names = TableNames::load(page, report.hands.iter().map(|it| it.table_id.clone()).collect()).await;
     let pair = report.pair.unwrap_or_default();
 
     let rows = report.hands.iter().map(|hand| {

@@ -31,10 +31,9 @@ pub async fn page(page: &PageContext) -> PageResult {
         ..Default::default()
     };
     let wallets = wallets::render_list(page, all).await?;
-    let names = TableNames::load(page).await;
     let filter = pb::HandFilter { player_id: id.into(), currency: currency.into(), ..Default::default() };
     let wallet = [("player_id", id), ("currency", currency)];
-    let sessions = async { panel("Sessions", render_sessions(page, &names).await) };
+    let sessions = async { panel("Sessions", render_sessions(page).await) };
 
     let content = html! {
         div.heading {
@@ -62,9 +61,9 @@ pub async fn page(page: &PageContext) -> PageResult {
         }
         (panel("Wallets", Ok(wallets)))
         @if page.may_call("ListSessions") && !is_house { (deferred::render_reports(page, sessions).await) }
-        (panel("Transfers", render_transfers(page, &names).await))
+        (panel("Transfers", render_transfers(page).await))
         @if page.may_call("ListHands") && !is_house {
-            (panel("Hands", hands::render_list(page, &names, filter, PAGE_SIZE).await))
+            (panel("Hands", hands::render_list(page, filter, PAGE_SIZE).await))
         }
         @if page.has_role(Role::Player) {
             details { summary { "The signed log" } (panel("Newest checkpoint", room::render_checkpoint(page).await)) }
@@ -81,9 +80,10 @@ fn wallet_query(page: &PageContext) -> [(&str, &str); 2] {
     [("id", shown_player_id(page)), ("currency", page.params.get("currency"))]
 }
 
-async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResult<Markup> {
+async fn render_sessions(context: &PageContext) -> PageResult<Markup> {
     let request = sessions_request(context);
     let page = call!(context, reports.list_sessions(request))?;
+    let names = TableNames::load(context, page.sessions.iter().map(|it| it.table_id.clone()).collect()).await;
 
     let rows = page.sessions.iter().map(|session| {
         [
@@ -121,9 +121,10 @@ async fn render_sessions(context: &PageContext, names: &TableNames) -> PageResul
     })
 }
 
-async fn render_transfers(context: &PageContext, names: &TableNames) -> PageResult<Markup> {
+async fn render_transfers(context: &PageContext) -> PageResult<Markup> {
     let request = transfers_request(context);
     let page = call!(context, wallets.list_transfers(request))?;
+    let names = TableNames::load(context, page.transfers.iter().map(|it| it.table_id.clone()).collect()).await;
 
     let rows = page.transfers.iter().map(|transfer| {
         let kind = match transfer.r#type() {

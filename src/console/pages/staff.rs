@@ -15,7 +15,10 @@ use crate::pb::{self, StaffRecordKind as Kind};
 pub async fn page(context: &PageContext) -> PageResult {
     let request = list_request(context);
     let page = call!(context, staff.list_staff_records(request))?;
-    let names = TableNames::load(context).await;
+    let is_about_table =
+        |record: &&pb::StaffRecord| matches!(record.kind(), Kind::TournamentPaused | Kind::TournamentResumed);
+    let tables = page.records.iter().filter(is_about_table).map(|record| record.subject.clone());
+    let names = TableNames::load(context, tables.collect()).await;
 
     let rows = page.records.iter().map(|record| render_row(context, &names, record));
     let subject = context.params.get("subject");

@@ -20,7 +20,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
         page_token: context.param("changes"),
     };
     let page = call!(context, audits.list_table_changes(request))?;
-    let names = TableNames::load(context).await;
+    let names = TableNames::load(context, vec![id.to_owned()]).await;
 
     let rows = page.changes.iter().map(|change| {
         [

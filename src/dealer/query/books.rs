@@ -42,9 +42,9 @@ impl Dealer {
         player: Option<&PlayerId>,
         zone: Option<TimeZone>,
     ) -> WithCoverage<PeriodBooks> {
-        // A statement reads only one wallet, so a player need not wait for an accountant.
+        // A statement reads only one player's totals, so a player need not wait for an accountant.
         let _books_permit = if player.is_none() { Some(self.state.permits.acquire_books().await?) } else { None };
-        let (snapshot, read_at) = self.snapshot_for_books().await?;
+        let (mut snapshot, read_at) = self.snapshot_for_books().await?;
 
         let _permit = self.state.permits.acquire_report().await?;
         let mut books = PeriodBooks::with_read_time(query.period.clone(), zone, read_at);
@@ -72,8 +72,7 @@ impl Dealer {
         Ok(report)
     }
 
-    /// Takes a current snapshot, even for a later page. Transfers are always read as they are now, so the hands of an
-    /// earlier snapshot would not match them.
+    /// Takes a current snapshot, even for a later page. The stored totals cannot be read as they were earlier.
     async fn snapshot_for_books(&self) -> Result<(Snapshot<'_>, ReadTime), DealerError> {
         let read_at = {
             let _permit = self.state.permits.acquire_report().await?;

@@ -1,7 +1,8 @@
 //! Lists deck openings: who opened which deck, when and why.
 //!
-//! The database cannot filter table records by kind, so they are read backwards and decoded. A search of one table goes
-//! by sequence number, and a search of all tables follows the signed log. Each call reads a limited number of records.
+//! The reports list the records that opened a deck. Records that they have not counted yet are read backwards and
+//! decoded, so the list is also complete during a rebuild. A search of one table goes by sequence number, and a search
+//! of all tables follows the signed log. Each call reads a limited number of records.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -18,6 +19,7 @@ use crate::evidence::{Leaf, Subject};
 use crate::ledger::{HandId, Seq, TableId};
 use crate::record::{ChainedRecord, Origin, TableRecord};
 use crate::replay::PlayedHand;
+use crate::store::reports::OpeningRow;
 use crate::telemetry::LineClass;
 
 /// The number of records or leaves read per batch. Other calls get to run between batches.
@@ -87,16 +89,43 @@ impl Dealer {
             self.resolve_search_range(filter, before).await?
         };
 
+        // An entry that the reports could not read might have been an opening, so they are then of no use.
+        let reports = self.reports.take_snapshot(Some(0)).await.ok().filter(|it| it.coverage().unreadable == 0);
+        let counted = reports.as_ref().map_or(0, |reports| reports.coverage().entries);
+
+        let unread = search.cursors.start..search.cursors.end.min(before.unwrap_or(u64::MAX));
+        let page = self.read_opening_page(&SearchRange { cursors: unread, ..search }, counted, limit).await?;
+        if let Some(reports) = reports {
+            reports.finish().await?;
+        }
+        Ok(page)
+    }
+
+    /// Reads the newest openings in a range. The reports include the first `counted` entries of the log.
+    async fn read_opening_page(
+        &self,
+        search: &SearchRange,
+        counted: u64,
+        limit: u32,
+    ) -> Result<OpeningPage, DealerError> {
         let mut openings = Vec::new();
         let mut damaged = BTreeSet::new();
-        let mut unread = search.cursors.start..search.cursors.end.min(before.unwrap_or(u64::MAX));
+        let mut unread = search.cursors.clone();
         for _ in 0..MAX_BATCHES {
-            let Some(batch) = take_newest_batch(&mut unread) else { break };
+            if unread.is_empty() {
+                break;
+            }
             yield_now().await;
             let _permit = self.state.permits.acquire_list().await?;
             let records = match search.table {
-                Some(table) => self.scan_table_records(table, batch).await?,
-                None => self.scan_log_records(batch).await?,
+                Some(table) if !self.is_record_counted(table, Seq(unread.end - 1), counted).await? => {
+                    self.scan_table_records(table, take_newest_batch(&mut unread, 0)).await?
+                }
+                None if unread.end > counted => self.scan_log_records(take_newest_batch(&mut unread, counted)).await?,
+                table => {
+                    let wanted = if search.hand_number.is_some() { BATCH } else { limit + 1 };
+                    self.take_counted_openings(table, &mut unread, wanted).await?
+                }
             };
 
             for (cursor, table, record) in records.into_iter().rev() {
@@ -115,6 +144,29 @@ impl Dealer {
 
         let next = if unread.is_empty() { None } else { Some(unread.end) };
         Ok(OpeningPage { openings, next, damaged })
+    }
+
+    /// Whether the reports include a table's record. They then include all its earlier ones, which precede it in the
+    /// log.
+    async fn is_record_counted(&self, table: TableId, seq: Seq, counted: u64) -> Result<bool, DealerError> {
+        let leaves = self.log().log_store().find_leaves(&Subject::Table { table, seq }).await?;
+        Ok(leaves.iter().any(|leaf| leaf.index < counted))
+    }
+
+    /// Reads the records of the newest openings that the reports have in `unread`, and shortens `unread` to the rest.
+    async fn take_counted_openings(
+        &self,
+        table: Option<TableId>,
+        unread: &mut Range<u64>,
+        limit: u32,
+    ) -> Result<Vec<ScannedRecord>, DealerError> {
+        let rows = self.reports.store().deck_openings(table, unread.clone(), limit).await?;
+        let cursor_of = |row: &OpeningRow| if table.is_some() { row.seq.0 } else { row.index };
+        unread.end = rows.get(limit as usize - 1).map_or(unread.start, cursor_of);
+
+        let subjects: Vec<_> = rows.iter().map(|row| Subject::Table { table: row.table, seq: row.seq }).collect();
+        let records = rows.iter().zip(self.log().log_store().load_subject_records(&subjects).await?);
+        Ok(records.rev().map(|(row, linked)| (cursor_of(row), row.table, linked.map(|it| it.record))).collect())
     }
 
     async fn resolve_search_range(
@@ -188,14 +240,11 @@ impl Dealer {
     }
 }
 
-/// Splits up to `BATCH` cursors off the end of `unread`. Returns `None` if none are left.
-fn take_newest_batch(unread: &mut Range<u64>) -> Option<Range<u64>> {
-    if unread.end <= unread.start {
-        return None;
-    }
-    let batch = unread.start.max(unread.end.saturating_sub(BATCH.into()))..unread.end;
+/// Splits up to `BATCH` cursors off the end of `unread`, but none below `lowest`.
+fn take_newest_batch(unread: &mut Range<u64>, lowest: u64) -> Range<u64> {
+    let batch = unread.start.max(lowest).max(unread.end.saturating_sub(BATCH.into()))..unread.end;
     unread.end = batch.start;
-    Some(batch)
+    batch
 }
 
 fn decode_table_record(table: TableId, chained: &ChainedRecord) -> Option<TableRecord> {

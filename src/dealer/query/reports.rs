@@ -83,11 +83,13 @@ impl Dealer {
         Ok((snapshot.rake(&query.currency, &query.period, by).await?, snapshot.finish().await?))
     }
 
-    /// Returns a player's sessions. Hand totals are computed only for the sessions on the requested page.
+    /// Returns a player's sessions up to the requested page. Hand totals are computed only for those on that page.
     pub(crate) async fn sessions(&self, query: &ReportQuery, player: &PlayerId) -> WithCoverage<Vec<Session>> {
         let snapshot = self.report_snapshot(query).await?;
         let _permit = self.state.permits.acquire_report().await?;
-        let mut sessions = snapshot.sessions(&query.currency, player, &query.period).await?;
+        // One more session shows whether there is a next page.
+        let limit = query.page_end().saturating_add(1);
+        let mut sessions = snapshot.sessions(&query.currency, player, &query.period, limit).await?;
         snapshot.fill_in_results(player, query.page_rows(&mut sessions)).await?;
         Ok((sessions, snapshot.finish().await?))
     }

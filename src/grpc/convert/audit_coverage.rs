@@ -9,7 +9,7 @@ const NEVER_CHECKED: [&str; 2] = [
      unless the check has a key of the log",
 ];
 
-const REPORTS: &str = "the reports of rake, results, sessions, pairs and losses";
+const REPORTS: &str = "the reports of rake, results, sessions, pairs, losses, books, balances and opened decks";
 
 /// Lists what the audit checked in addition to the records.
 pub fn describe_completed_checks(coverage: &pb::ReconcileCoverage) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! Parses the filters, page sizes and page tokens of list requests. A page token encodes where the next page starts.
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_chips, parse_currency, parse_player_id, parse_table_id};
+use super::ids::{parse_chips, parse_currency, parse_player_id, parse_table_id, parse_uuid};
 use crate::dealer::LobbyCursor;
 use crate::engine::{Currencies, Micros};
 use crate::ledger::{Seq, TableId, WalletKey};
@@ -43,17 +43,26 @@ pub(super) fn parse_currencies(prefix: &str, name: &str, all: bool) -> Result<Cu
 
 pub fn parse_lobby_filter(request: &pb::ListTablesRequest) -> Result<LobbyFilter, BadRequest> {
     let bet = |field, units| if units == 0 { Ok(None) } else { parse_chips(field, units, 1).map(Some) };
-    let (min_small_bet, max_small_bet, player, currencies, viewer) = (
+    let (min_small_bet, max_small_bet, player, currencies, viewer, tables) = (
         bet("min_small_bet", request.min_small_bet),
         bet("max_small_bet", request.max_small_bet),
         parse_optional(&request.player_id, |text| parse_player_id("player_id", text)),
         parse_currencies("", &request.currency, request.all_currencies),
         parse_optional(&request.as_player, |text| parse_player_id("as_player", text)),
+        parse_table_ids(&request.table_ids),
     )
         .all()?;
     let free_seat = request.has_free_seat;
     let closed = request.include_closed;
-    Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed, currencies, viewer })
+    Ok(LobbyFilter { free_seat, min_small_bet, max_small_bet, player, closed, currencies, viewer, tables })
+}
+
+fn parse_table_ids(ids: &[String]) -> Result<Vec<TableId>, BadRequest> {
+    let (_, max_size) = PAGE_SIZES;
+    if ids.len() > max_size.unsigned_abs() as usize {
+        return Err(invalid_field("table_ids", format!("at most {max_size} IDs")));
+    }
+    (0..).zip(ids).map(|(index, id)| parse_uuid(&format!("table_ids[{index}]"), id).map(TableId)).collect()
 }
 
 pub fn parse_transfer_query(request: &pb::ListTransfersRequest) -> Result<TransferQuery, BadRequest> {

@@ -31,20 +31,31 @@ pub struct StoredDeck {
     pub deck: SealedDeck,
 }
 
+/// A hand's stored deck, and the same deck encrypted with another key.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ResealedDeck {
+    /// The ID of the hand.
+    pub hand: HandId,
+    /// The deck that was read.
+    pub old: SealedDeck,
+    /// The deck that replaces it.
+    pub new: SealedDeck,
+}
+
 /// The store operations that the `keys` subcommands use. Only the owner of the schema may call the methods that write.
 #[async_trait]
 pub trait DeckKeys: Send + Sync + 'static {
     /// Lists the decks, ordered by hand ID.
     async fn decks(&self, after: Option<HandId>, limit: u32) -> Result<Vec<StoredDeck>, StoreError>;
 
-    /// Replaces a hand's deck with the same deck encrypted under another key. Fails with `Conflict` if the deck has
-    /// been replaced since `old` was read.
-    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError>;
+    /// Replaces decks in one transaction, and returns their number. Skips a deck that has been replaced since it was
+    /// read. Fails with `KeyRetired` if a new deck has a retired key.
+    async fn reseal_decks(&self, decks: &[ResealedDeck]) -> Result<u64, StoreError>;
 
     /// Returns the ID of each key that is needed by an open hand, with the number of such hands.
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError>;
 
-    /// Returns the ID of each key that `reseal_deck` has replaced for at least one deck, and whether that key is
+    /// Returns the ID of each key that `reseal_decks` has replaced for at least one deck, and whether that key is
     /// retired.
     async fn old_keys(&self) -> Result<BTreeMap<Vec<u8>, bool>, StoreError>;
 

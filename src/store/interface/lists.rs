@@ -26,6 +26,8 @@ pub struct LobbyFilter {
     /// If set, hides private tables unless this player is a guest or sits there. This filter is applied in the store,
     /// not in the dealer, so that a page token cannot reveal a hidden table.
     pub viewer: Option<PlayerId>,
+    /// If not empty, matches only these tables.
+    pub tables: Vec<TableId>,
 }
 
 /// A table in the lobby. Its last record holds the settings and the players.

@@ -1,5 +1,6 @@
 //! The parts of a store.
 
+use super::audit::bulk::BulkAudit;
 use super::audit::log::LogAudit;
 use super::audit::reports::ReportAudit;
 use super::audit::rows::RowAudit;
@@ -16,8 +17,8 @@ use super::tournaments::ClockStore;
 use super::wallet_lists::WalletLists;
 use super::webhooks::WebhookStore;
 
-/// The parts of a store. Each kind of data other than records has its own small trait. Only what SQLite lacks is
-/// optional, so that no check can be skipped because its part is missing.
+/// The parts of a store. Each kind of data other than records has its own small trait. Only what SQLite lacks or
+/// what merely saves time is optional, so that no check can be skipped because its part is missing.
 #[derive(Clone, Copy)]
 pub struct Parts<'a> {
     /// The signed log.
@@ -44,6 +45,8 @@ pub struct Parts<'a> {
     pub row_audit: &'a dyn RowAudit,
     /// Compares the schema with the one that the migrations create.
     pub schema: &'a dyn SchemaAudit,
+    /// Reads many small tables and wallets at once. If `None`, an audit reads them one by one.
+    pub bulk_audit: Option<&'a dyn BulkAudit>,
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// Checks the link to the database. Only a store that several dealers write to needs it.
@@ -72,6 +75,7 @@ impl<'a> Parts<'a> {
             report_audit: store,
             row_audit: store,
             schema: store,
+            bulk_audit: None,
             catch_up: None,
             heartbeat: None,
             months: None,

@@ -12,7 +12,7 @@ use super::read::hand_lists::check_partitions_exist;
 use super::values::{from_i32, uuid};
 use crate::ledger::{HandId, TableId};
 use crate::store::interface::months::ALL_HANDS;
-use crate::store::interface::{DeckKeys, SealedDeck, StoreError, StoredDeck};
+use crate::store::interface::{DeckKeys, ResealedDeck, SealedDeck, StoreError, StoredDeck};
 
 /// The hand's ID, table and number, the key ID, the sealed deck, and whether the hand is open.
 type DeckRow = (Uuid, Uuid, i32, Vec<u8>, Vec<u8>, bool);
@@ -30,19 +30,19 @@ fn decode_deck((hand, table, number, key_id, sealed, in_use): DeckRow) -> Result
     Ok(StoredDeck { hand, table, number: from_i32(number)?, in_use, deck: SealedDeck { key_id, sealed } })
 }
 
-/// Builds the statement that replaces a sealed deck, unless the new key is retired. The statement also adds the old key
-/// to `deck_keys`.
-fn reseal_query(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> TypedQuery<(i64,)> {
-    let sql = "WITH known AS (INSERT INTO deck_keys (key_id, retired) VALUES ($3, false) ON CONFLICT DO NOTHING) \
-               UPDATE hands SET key_id = $4, sealed = $5 WHERE hand = $1 AND sealed = $2 \
-                   AND NOT EXISTS (SELECT FROM deck_keys WHERE deck_keys.key_id = $4 AND retired) \
-               RETURNING 1::bigint";
-    sqlx::query_as(sql)
-        .bind(uuid(hand.0))
-        .bind(old.sealed.clone())
-        .bind(old.key_id.clone())
-        .bind(new.key_id.clone())
-        .bind(new.sealed.clone())
+/// Builds the statement that replaces sealed decks, and counts them.
+fn reseal_query(decks: &[ResealedDeck]) -> TypedQuery<(i64,)> {
+    let hands: Vec<Uuid> = decks.iter().map(|deck| uuid(deck.hand.0)).collect();
+    let (first, last) = (hands.iter().min().copied(), hands.iter().max().copied());
+    let column = |bytes: fn(&ResealedDeck) -> &Vec<u8>| decks.iter().map(bytes).cloned().collect::<Vec<_>>();
+    sqlx::query_as(include_str!("reseal.sql"))
+        .bind(hands)
+        .bind(column(|deck| &deck.old.key_id))
+        .bind(column(|deck| &deck.old.sealed))
+        .bind(column(|deck| &deck.new.key_id))
+        .bind(column(|deck| &deck.new.sealed))
+        .bind(first)
+        .bind(last)
 }
 
 #[async_trait]
@@ -56,12 +56,15 @@ impl DeckKeys for PostgresStore {
         page.into_iter().map(decode_deck).collect()
     }
 
-    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
-        if !self.pool.write(reseal_query(hand, old, new)).await?.is_empty() {
-            return Ok(());
+    async fn reseal_decks(&self, decks: &[ResealedDeck]) -> Result<u64, StoreError> {
+        let count = self.pool.write(reseal_query(decks)).await?.first().map_or(0, |(count,)| count.unsigned_abs());
+        if count < decks.len() as u64 {
+            let old_keys = self.old_keys().await?;
+            if decks.iter().any(|deck| old_keys.get(&deck.new.key_id) == Some(&true)) {
+                return Err(StoreError::KeyRetired);
+            }
         }
-        let is_retired = self.old_keys().await?.get(&new.key_id) == Some(&true);
-        Err(if is_retired { StoreError::KeyRetired } else { StoreError::Conflict })
+        Ok(count)
     }
 
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {

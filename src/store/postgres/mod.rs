@@ -5,9 +5,10 @@
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `schema`; then `migrate`, `notify`, `read`, `snapshot` and `write`; then [`PostgresStore`], with its traits in
-//! `store`, `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `stamps`, `tournaments`, `wallet_lists`
-//! and `webhooks`.
+//! `store`, `bulk_audit`, `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `stamps`, `tournaments`,
+//! `wallet_lists` and `webhooks`.
 
+mod bulk_audit;
 mod catch_up;
 mod clock;
 mod deck_keys;

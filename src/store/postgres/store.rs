@@ -190,7 +190,13 @@ impl Store for PostgresStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts { catch_up: Some(self), heartbeat: Some(self), months: Some(self), ..Parts::required(self) }
+        Parts {
+            bulk_audit: Some(self),
+            catch_up: Some(self),
+            heartbeat: Some(self),
+            months: Some(self),
+            ..Parts::required(self)
+        }
     }
 
     async fn maintain(&self) -> Result<(), StoreError> {

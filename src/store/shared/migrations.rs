@@ -34,6 +34,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (24, "stamps", include_str!("../../../migrations/postgres/0024_stamps.sql")),
     (25, "lease", include_str!("../../../migrations/postgres/0025_lease.sql")),
     (26, "house_payments", include_str!("../../../migrations/postgres/0026_house_payments.sql")),
+    (27, "report_totals", include_str!("../../../migrations/postgres/0027_report_totals.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -56,6 +57,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (24, "stamps", include_str!("../../../migrations/sqlite/0024_stamps.sql")),
     (25, "lease", include_str!("../../../migrations/sqlite/0025_lease.sql")),
     (26, "house_payments", include_str!("../../../migrations/sqlite/0026_house_payments.sql")),
+    (27, "report_totals", include_str!("../../../migrations/sqlite/0027_report_totals.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.

@@ -2,18 +2,14 @@
 
 use async_trait::async_trait;
 use sqlx::sqlite::SqliteRow;
-use sqlx::{Connection as _, FromRow, Row as _, SqliteConnection, query_as};
+use sqlx::{FromRow, Row as _, query_as};
 
-use super::error::to_store_error;
+use super::audited_hands::{decode_hand, hands_sql};
 use super::types::to_integer;
 use super::{SqliteStore, orphans};
-use crate::engine::{Chips, PlayerId, Seat};
-use crate::ledger::{HandId, PlayerResult, TableId};
-use crate::record::{ChainedRecord, Hash, Micros, Seq};
+use crate::ledger::TableId;
+use crate::record::Seq;
 use crate::store::interface::{AuditReads, AuditedHand, Orphan, Row, StoreError, StoredRecord, StoredWallet, Total};
-
-type RecordRow = (u64, Seq, Hash, Vec<u8>, Micros);
-type ResultRow = (u64, PlayerId, u8, Chips, Chips, Chips);
 
 #[async_trait]
 impl AuditReads for SqliteStore {
@@ -23,17 +19,10 @@ impl AuditReads for SqliteStore {
     }
 
     async fn hands_of(&self, table: TableId, after: u64, limit: u32) -> Result<Vec<AuditedHand>, StoreError> {
-        let mut connection = self.connection.lock().await;
-        let hands = loop {
-            let hands = hands_of(connection.get_or_reconnect().await?, table, after, limit).await;
-            if !connection.is_outdated() {
-                break hands;
-            }
-        };
-        if hands.as_ref().is_err_and(StoreError::is_outage) {
-            connection.disconnect().await;
-        }
-        hands
+        let query =
+            query_as(hands_sql("table_id = ?1 AND number > ?3")).bind(table).bind(limit).bind(to_integer(after));
+        let rows = self.connection.lock().await.fetch_rows(query).await?;
+        rows.into_iter().map(|row| Ok(decode_hand(row)?.1)).collect()
     }
 
     async fn wallets(&self, after: Option<&str>, limit: u32) -> Result<Vec<Row<String, StoredWallet>>, StoreError> {
@@ -44,56 +33,6 @@ impl AuditReads for SqliteStore {
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
         orphans::find_orphans(self, limit).await
     }
-}
-
-/// Gives each hand its records and results. All three lists must be sorted by hand number.
-fn group_rows_by_hand(
-    hands: Vec<(HandId, u64)>,
-    record_rows: Vec<RecordRow>,
-    result_rows: Vec<ResultRow>,
-) -> Result<Vec<AuditedHand>, StoreError> {
-    let mut record_rows = record_rows.into_iter().peekable();
-    let mut result_rows = result_rows.into_iter().peekable();
-    let mut audited = Vec::with_capacity(hands.len());
-    for (id, number) in hands {
-        let records = std::iter::from_fn(|| record_rows.next_if(|(row_number, ..)| *row_number == number));
-        let results = std::iter::from_fn(|| result_rows.next_if(|(row_number, ..)| *row_number == number));
-        audited.push(AuditedHand {
-            id,
-            number,
-            records: records.map(decode_record).collect(),
-            results: results.map(decode_result).collect::<Result<_, _>>()?,
-        });
-    }
-    Ok(audited)
-}
-
-/// Reads a page of hands in one transaction. Otherwise, if another process ended a hand between the queries, that hand
-/// would have results but no final record.
-async fn hands_of(
-    conn: &mut SqliteConnection,
-    table: TableId,
-    after: u64,
-    limit: u32,
-) -> Result<Vec<AuditedHand>, StoreError> {
-    let mut snapshot = conn.begin().await.map_err(to_store_error)?;
-    let sql = "SELECT hand, number FROM hands WHERE table_id = ? AND number > ? ORDER BY number LIMIT ?";
-    let query = query_as(sql).bind(table).bind(to_integer(after)).bind(limit);
-    let hands: Vec<(HandId, u64)> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
-    let last = to_integer(hands.last().map_or(0, |(_, number)| *number));
-
-    let sql = "SELECT number, seq, hash, bytes, stored_at FROM hands JOIN hand_records USING (hand) \
-               WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seq";
-    let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
-    let records: Vec<RecordRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
-
-    let sql = "SELECT number, player, seat, put_in, won, rake FROM hands JOIN hand_players USING (hand) \
-               WHERE table_id = ? AND number > ? AND number <= ? ORDER BY number, seat";
-    let query = query_as(sql).bind(table).bind(to_integer(after)).bind(last);
-    let results: Vec<ResultRow> = query.fetch_all(&mut *snapshot).await.map_err(to_store_error)?;
-    snapshot.rollback().await.map_err(to_store_error)?;
-
-    group_rows_by_hand(hands, records, results)
 }
 
 /// A row of `total.sql`.
@@ -113,14 +52,4 @@ impl FromRow<'_, SqliteRow> for Total {
         };
         Ok(Total { deposited: sum(0, 1)?, in_wallets: sum(2, 3)?, at_tables: sum(4, 5)? })
     }
-}
-
-fn decode_record((_, seq, hash, bytes, stored_at): RecordRow) -> StoredRecord {
-    StoredRecord { record: ChainedRecord { seq, hash, bytes }, stored_at, request: None }
-}
-
-fn decode_result((number, player, seat, put_in, won, rake): ResultRow) -> Result<PlayerResult, StoreError> {
-    let seat =
-        Seat::new(seat).ok_or_else(|| StoreError::Corrupt(format!("hand {number} has a result of seat {seat}")))?;
-    Ok(PlayerResult { player, seat, put_in, won, rake })
 }

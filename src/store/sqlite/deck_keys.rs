@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
+use serde_json::Value;
 use sqlx::sqlite::SqliteRow;
 use sqlx::{FromRow, Row as _, query_as};
 
 use super::SqliteStore;
 use crate::ledger::HandId;
-use crate::store::interface::{DeckKeys, SealedDeck, StoreError, StoredDeck};
+use crate::store::interface::{DeckKeys, ResealedDeck, SealedDeck, StoreError, StoredDeck};
 
 #[async_trait]
 impl DeckKeys for SqliteStore {
@@ -19,12 +20,17 @@ impl DeckKeys for SqliteStore {
         self.connection.lock().await.fetch_rows(query_as(sql).bind(after).bind(limit)).await
     }
 
-    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
-        let sql = "UPDATE hands SET key_id = ?, sealed = ? WHERE hand = ? AND key_id = ? AND sealed = ? RETURNING hand";
-        let query = query_as(sql).bind(&new.key_id[..]).bind(&new.sealed[..]);
-        let query = query.bind(hand).bind(&old.key_id[..]).bind(&old.sealed[..]);
-        let changed: Vec<(HandId,)> = self.connection.lock().await.fetch_rows(query).await?;
-        if changed.is_empty() { Err(StoreError::Conflict) } else { Ok(()) }
+    async fn reseal_decks(&self, decks: &[ResealedDeck]) -> Result<u64, StoreError> {
+        // The unary `+` makes the planner find each hand by its ID.
+        let sql = "UPDATE hands SET key_id = unhex(value->>3), sealed = unhex(value->>4) FROM json_each(?) \
+                   WHERE hand = unhex(value->>0) AND +key_id = unhex(value->>1) AND sealed = unhex(value->>2) \
+                   RETURNING hand";
+        let to_row = |ResealedDeck { hand, old, new }: &ResealedDeck| {
+            [&hand.0[..], &old.key_id, &old.sealed, &new.key_id, &new.sealed].map(hex::encode).to_vec()
+        };
+        let rows = decks.iter().map(to_row).collect::<Value>().to_string();
+        let changed: Vec<(HandId,)> = self.connection.lock().await.fetch_rows(query_as(sql).bind(rows)).await?;
+        Ok(changed.len() as u64)
     }
 
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {

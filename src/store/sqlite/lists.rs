@@ -5,6 +5,7 @@ use sqlx::query::QueryAs;
 use sqlx::sqlite::SqliteArguments;
 use sqlx::{AssertSqlSafe, Sqlite, query_as};
 
+use super::types::to_json_list;
 use crate::engine::Chips;
 use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
@@ -22,7 +23,7 @@ pub(super) fn lobby_query(
     before: Option<(Micros, TableId)>,
     limit: u32,
 ) -> Rows<Row<(Micros, TableId), ListedTable>> {
-    // `LOBBY` describes ?1 to ?5. ?6 is the player, ?7 the limit, ?8 the currency and ?9 the viewer.
+    // `LOBBY` describes ?1 to ?5. ?6 is the player, ?7 the limit, ?8 the currency, ?9 the viewer and ?10 the IDs.
     let open = if filter.closed { "" } else { "AND NOT tables.closed" };
     // Narrow the search to the tables in the player's transfers, because a seated player must have bought in. The key
     // range covers all of the player's wallets. Do this only if closed tables are included: otherwise it is cheaper to
@@ -40,9 +41,11 @@ pub(super) fn lobby_query(
     } else {
         ""
     };
+    let listed =
+        if filter.tables.is_empty() { "" } else { "AND tables.id IN (SELECT unhex(value) FROM json_each(?10))" };
 
     let order = "ORDER BY tables.created_at DESC, tables.id DESC LIMIT ?7";
-    let sql = format!("{LOBBY} {open} {bought_in} {in_currency} {visible} {order}");
+    let sql = format!("{LOBBY} {open} {bought_in} {in_currency} {visible} {listed} {order}");
 
     let (created_at, id) = before.unwrap_or((MAX_TIME, TableId([u8::MAX; 16])));
     query_as(AssertSqlSafe(sql))
@@ -55,6 +58,7 @@ pub(super) fn lobby_query(
         .bind(limit)
         .bind(filter.currencies.single_currency().map(|currency| currency.as_str().to_owned()))
         .bind(filter.viewer.clone())
+        .bind(to_json_list(&filter.tables))
 }
 
 pub(super) fn transfers_query(query: &TransferQuery, after: Option<Seq>, limit: u32) -> Rows<StoredTransfer> {

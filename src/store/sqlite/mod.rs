@@ -6,7 +6,9 @@
 //! before it is acknowledged, and before any other connection sees it.
 
 mod audit_reads;
+mod audited_hands;
 mod backup;
+mod bulk_audit;
 mod connection;
 mod deck_keys;
 mod error;
@@ -339,7 +341,7 @@ impl Store for SqliteStore {
     }
 
     fn parts(&self) -> Parts<'_> {
-        Parts::required(self)
+        Parts { bulk_audit: Some(self), ..Parts::required(self) }
     }
 
     async fn close(&self) {

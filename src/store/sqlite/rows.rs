@@ -57,7 +57,7 @@ impl FromRow<'_, SqliteRow> for StoredTransfer {
         let seat: Option<u8> = row.try_get("seat")?;
         // A reader does not migrate an older file, which lacks the column.
         let purpose: Option<i64> = if row.try_column("purpose").is_ok() { row.try_get("purpose")? } else { None };
-        // The books sum the columns themselves, so only one set of values may decode to each transfer.
+        // The current books sum the columns themselves, so only one set of values may decode to each transfer.
         let is_payment = table.is_none() && seq.is_none();
         let kind = match (table.zip(seq), seat.map(Seat::new)) {
             (None, None) if is_payment => TransferKind::from_payment_row(amount, purpose)

@@ -55,3 +55,8 @@ stored! {
 pub(super) fn to_integer(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX)
 }
+
+/// Encodes table IDs as a JSON array of hexadecimal strings, because SQLite has no parameters for lists.
+pub(super) fn to_json_list(tables: &[TableId]) -> String {
+    tables.iter().map(|table| hex::encode(table.0)).collect::<serde_json::Value>().to_string()
+}

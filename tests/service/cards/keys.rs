@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 
 use razz_dealer::internal::dealer::{DealerError, Decks, TableRequest};
 use razz_dealer::internal::fairness::{SealingKeys, seal};
-use razz_dealer::internal::store::{SealedDeck, Store, StoreError, StoredDeck};
+use razz_dealer::internal::store::{ResealedDeck, SealedDeck, Store, StoreError, StoredDeck};
 use razz_dealer::pb;
 use support::command::{OutputWithTimeout, Process, RunOutput, ServeProcess, command, run};
 use support::fleet::Fleet;
@@ -129,8 +129,8 @@ async fn rewrap(store: &dyn Store, byte: u8) {
         let sealed = seal(&sealing_key(byte), [byte; 24], hand.0, number, &secret.expect("it opens"));
         let new = SealedDeck { key_id: sealing_key(byte).id().to_vec(), sealed };
         if deck.key_id != new.key_id {
-            let resealed = store.reseal_deck(hand, &deck, &new).await;
-            assert!(matches!(resealed, Ok(()) | Err(StoreError::Conflict)), "{resealed:?}");
+            let resealed = store.reseal_decks(&[ResealedDeck { hand, old: deck, new }]).await;
+            assert!(matches!(resealed, Ok(0 | 1)), "{resealed:?}");
         }
     }
 }

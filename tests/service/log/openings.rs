@@ -9,9 +9,11 @@ use support::database::tamper;
 use support::test_dealer::{TABLE, TestDb, TestDealer, chips, context, player, sealing_key, settings};
 
 use super::evidence::{play_folded_hand, start_server};
+use crate::reports::compare::wait_for_reports;
 
 support::on_both_stores! {
     each_deck_opening_that_matches_the_filter_is_listed_once,
+    list_reads_no_other_record_that_the_reports_have_counted,
 }
 
 const OTHER_TABLE: TableId = TableId([4; 16]);
@@ -97,13 +99,38 @@ async fn each_deck_opening_that_matches_the_filter_is_listed_once(db: &TestDb) {
         (&other, &first, ""),
     ];
 
-    for (table, hand, expected) in cases {
+    // At first the reports lack the newest openings. Then they have all, and finally they are of another version.
+    for (step, (table, hand, expected)) in cases.repeat(3).into_iter().enumerate() {
+        if step == cases.len() {
+            wait_for_reports(&mut server.client).await;
+        } else if step == 2 * cases.len() {
+            db.tamper("UPDATE report_cursor SET version = 99; DELETE FROM report_openings").await;
+        }
+
         for size in [1, 2, 3, 1000] {
             let pages = list_reasons_by_page(&mut server.client, table, hand, size).await;
             let page_count = expected.len().div_ceil(size.unsigned_abs() as usize).max(1);
             assert_eq!(pages.concat().concat(), expected, "{table} {hand} {size}");
             assert_eq!(pages.len(), page_count, "{table} {hand} {size}");
         }
+    }
+    server.stop().await;
+}
+
+async fn list_reads_no_other_record_that_the_reports_have_counted(db: &TestDb) {
+    let dealer = TestDealer::with_table(db, settings(), 2).await;
+    play_folded_hand(&dealer).await;
+    open_deck(&dealer, TABLE, 1, "a").await;
+    let mut server = start_server(&dealer).await;
+    wait_for_reports(&mut server.client).await;
+
+    // A list that read this record would name its table as damaged.
+    db.tamper("UPDATE table_records SET bytes = hash WHERE seq = 1").await;
+    for table_id in [String::new(), TABLE.to_string()] {
+        let request = pb::ListDeckOpeningsRequest { table_id, ..Default::default() };
+        let page = server.client.audits.list_deck_openings(request).await.expect("a page").into_inner();
+
+        assert_eq!((page.openings.len(), page.damaged_table_ids), (1, vec![]));
     }
     server.stop().await;
 }

@@ -58,7 +58,12 @@ impl Past {
 
         for (table, loser, hands) in [(1, 1, 28), (2, 3, 24), (3, 5, 32)] {
             let row = SeatRow { stamp: past.next_stamp(table), change: SeatChange::Taken, chips: BUY_IN };
-            past.batch.seats.push((Currency::default(), PlayerId::new(&player(loser)).expect("an ID"), row));
+            count::add_seat_change(
+                &mut past.batch,
+                &Currency::default(),
+                &PlayerId::new(&player(loser)).expect("an ID"),
+                row,
+            );
             for _ in 0..hands {
                 past.add_hand(table, loser, loser + 1, 10 * SMALL_BET);
             }

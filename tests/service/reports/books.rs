@@ -5,15 +5,20 @@ use razz_dealer::internal::identity::Role;
 use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use sqlx::{Connection as _, PgConnection};
+use support::errors::{DATABASE_UNAVAILABLE, assert_error};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 use support::wait::{WithTimeout, eventually};
+use tonic::Response;
 
 use super::compare::{timestamp, wait_for_reports};
 use super::room::Room;
 use crate::identity::auth_server::AuthServer;
 
-support::on_both_stores!(later_pages_count_the_hands_that_match_their_transfers: slow);
+support::on_both_stores!(
+    later_pages_count_the_hands_that_match_their_transfers: slow,
+    books_are_right_or_provisional_while_an_upgrade_rebuilds_them: slow,
+);
 
 const DAY: i64 = 86_400_000_000;
 
@@ -41,6 +46,40 @@ async fn later_pages_count_the_hands_that_match_their_transfers(db: &TestDb) {
     let ((books, statement), _) = read_pages(Default::default()).await;
     assert!(books.rake > 0 && statement.result != 0 && !tokens.contains(&String::new()));
     assert_eq!(second_pages, (books, statement));
+}
+
+async fn books_are_right_or_provisional_while_an_upgrade_rebuilds_them(db: &TestDb) {
+    let server = TestServer::with_system_clock(db.store().await).await;
+    let mut room = Room::open(server.client.clone(), 2).await;
+    room.play(5).await;
+    wait_for_reports(&mut room.client).await;
+    // The database's clock can be a little ahead of ours.
+    let pause = std::time::Duration::from_millis(100);
+    tokio::time::sleep(pause).await;
+    let request = pb::GetPeriodBooksRequest { end_time: Some(timestamp(World::system().now())), ..Default::default() };
+    tokio::time::sleep(pause).await;
+    let read = async || server.client.reports.clone().get_period_books(request.clone()).await.map(Response::into_inner);
+    let before = read().await.expect("the books").total;
+
+    // These are the reports of the previous release.
+    db.tamper("UPDATE report_cursor SET version = 1; DELETE FROM report_totals").await;
+    let rebuilt = eventually("complete books", async || match read().await {
+        Ok(books) if books.coverage.is_some_and(|it| it.pending_count == 0) => {
+            assert_eq!(books.total, before);
+            true
+        }
+        Ok(books) => {
+            assert!(books.total.is_some_and(|total| total.provisional));
+            false
+        }
+        Err(status) => {
+            assert_error(&status, DATABASE_UNAVAILABLE);
+            false
+        }
+    });
+    tokio::join!(room.play(3), rebuilt);
+
+    assert!(before.is_some_and(|total| total.deposits > 0 && total.rake > 0));
 }
 
 /// Returns a page with one player's balance at a time in the future.

@@ -84,6 +84,25 @@ async fn audit_names_each_difference_in_the_reports() {
             "UPDATE report_rake SET name = 'friend' WHERE name = 'ann'",
             &["the rake report by player for 2026-01-15 (UTC) has rows that differ from the records"],
         ),
+        (
+            "UPDATE report_totals SET units = units + 1",
+            &["`report_totals` for 2026-01-15 (UTC) has totals that differ from the records"],
+        ),
+        (
+            "UPDATE report_totals SET billions = 1 WHERE span = 3 AND player = 'cy'",
+            &["`report_totals` has totals that differ from the records"],
+        ),
+        (
+            "INSERT INTO report_totals VALUES ('', 'ghost', 3, 0, 1, 1, -1000000000, 0)",
+            &["the reports have sums without any hand or transfer: 1"],
+        ),
+        (
+            "INSERT INTO report_openings VALUES (1, 1, zeroblob(16))",
+            &["`report_openings` has 1 rows, but the records give 0"],
+        ),
+        // The previous release wrote no totals, but its other rows are still compared.
+        ("UPDATE report_cursor SET version = 1; DELETE FROM report_totals", &[]),
+        ("UPDATE report_cursor SET version = 1; UPDATE report_rake SET rake = 50 WHERE kind = 0", &[RAKE_DIFFERS]),
         ("DELETE FROM report_hands", &["`report_hands` for 2026-01-15 (UTC) has 0 rows, but the records give 1"]),
         (
             "UPDATE report_seats SET chips = chips + 1",
@@ -122,6 +141,10 @@ async fn reports_are_not_blamed_for_damaged_records() {
         assert_eq!(verdict, Verdict::compared(LEAVES, &[]), "{damage}");
         assert_ne!(whole_report.records.findings, [], "{damage}");
     }
+
+    let verdict = audit_reports(&mut db, "UPDATE wallet_records SET bytes = hash WHERE player = 'cy'", "").await;
+    assert!(matches!(&verdict.warnings[..], [one] if one.contains("totals of transfers were not")), "{verdict:?}");
+    assert_eq!(verdict.findings, [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -190,7 +213,11 @@ async fn audit_repeats_a_comparison_only_if_it_is_unreliable() {
     let mut db = create_db_with_reports(LEAVES).await;
     let move_cursor = |size| format!("UPDATE report_cursor SET {}", db.head_columns(size));
     let [rewind_cursor, advance_cursor] = [LEAVES - 1, LEAVES].map(move_cursor);
-    let uncount_hand = format!("{}; DELETE FROM report_hands; DELETE FROM report_rake", move_cursor(HAND_LEAF));
+    // Version 1 has no totals, which would also count the hand.
+    let uncount_hand = format!(
+        "{}; DELETE FROM report_hands; DELETE FROM report_rake; UPDATE report_cursor SET version = 1",
+        move_cursor(HAND_LEAF)
+    );
     let count_hand = format!("{advance_cursor}; INSERT INTO report_hands SELECT * FROM saved_report_hands");
     let rewind_log = format!("UPDATE tlog_head SET {}", db.head_columns(LEAVES - 1));
     let repeated = |leaves| Verdict::compared(leaves, &[RAKE_DIFFERS]);

@@ -13,6 +13,7 @@ pub mod quick_losses;
 mod results;
 mod room;
 mod suspicious;
+mod totals;
 mod updates;
 
 use razz_dealer::pb;

@@ -7,7 +7,7 @@ use razz_dealer::internal::evidence::Head;
 use razz_dealer::internal::ledger::{HandId, Seq, TableId};
 use razz_dealer::internal::reports::facts::Facts;
 use razz_dealer::internal::reports::quick_losses::QuickLossFinder;
-use razz_dealer::internal::reports::{Period, PeriodBooks, Snapshot, count};
+use razz_dealer::internal::reports::{Period, Snapshot, count};
 use razz_dealer::internal::store::reports::{Batch, SeatChange, SeatRow, Stamp};
 use razz_dealer::pb;
 use support::requests::{self as ask, ONE_HOUR, STAKES, TABLE};
@@ -24,7 +24,6 @@ support::on_both_stores!(
     closed_tournament_table_keeps_results_and_display_names,
     results_are_consistent_across_pages: slow,
     reports_read_in_several_slices_count_each_row_exactly_once,
-    statement_that_needs_a_second_read_counts_each_hand_once: slow,
 );
 
 const OTHER: &str = "0198c0de-0000-7000-8000-0000000000ff";
@@ -157,33 +156,4 @@ async fn reports_read_in_several_slices_count_each_row_exactly_once(db: &TestDb)
 
     let found = snapshot.quick_losses(&currency, &always).await.expect("a list");
     assert_eq!((found.losses.len(), found), (1, finder.finish()));
-}
-
-async fn statement_that_needs_a_second_read_counts_each_hand_once(db: &TestDb) {
-    // One read returns 10,000 hands.
-    const HANDS: u64 = 10_002;
-    let plan = Plan { seed: 3, players: 8, hands: 50, pairs: Vec::new(), shared_hands: 0, cheating: 0.0 };
-    let facts = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events)).next().expect("a hand");
-    let loser = facts.players().min_by_key(|id| facts.gain_and_rake_of(id)).and_then(PlayerId::new).expect("a player");
-    let (gain, _) = facts.gain_and_rake_of(loser.as_str()).expect("a result");
-
-    let currency = Currency::default();
-    let stamp = |index| Stamp { index, at: Micros(1), table: TableId([0; 16]), table_seq: Seq(2) };
-    let seat = SeatRow { stamp: stamp(0), change: SeatChange::Taken, chips: 1 };
-    let mut batch = Batch { seats: vec![(currency.clone(), loser.clone(), seat)], ..Batch::default() };
-    for index in 1..=HANDS {
-        let id = HandId(u128::from(index).to_be_bytes());
-        count::add_settled_hand(&mut batch, &currency, stamp(index), id, index, &facts);
-    }
-    let opened = db.store().await;
-    let store = report_store(&*opened);
-    let cursor = store.report_cursor().await.expect("a cursor");
-    assert_eq!(store.add_batch(&cursor, Head { size: HANDS + 1, ..cursor.head }, &batch).await, Ok(true));
-
-    let mut statement = PeriodBooks::new(Period::new(None, None), None, Micros(2));
-    let snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
-    snapshot.fill_in_books(&mut statement, &currency, Some(&loser)).await.expect("a statement");
-
-    assert!(gain < 0);
-    assert_eq!(statement.result(), i128::from(gain) * i128::from(HANDS));
 }

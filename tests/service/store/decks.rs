@@ -1,7 +1,8 @@
 //! Tests the storage of sealed decks and the rotation of their keys (promise 3 in `docs/guarantees.md`).
 
 use razz_dealer::internal::fairness::{SealingKey, SealingKeys};
-use razz_dealer::internal::store::{SealedDeck, StoreError, StoredDeck};
+use razz_dealer::internal::ledger::HandId;
+use razz_dealer::internal::store::{ResealedDeck, SealedDeck, StoreError, StoredDeck};
 use support::model::Model;
 
 use super::{SharedStore, assert_rejected, read_all_pages};
@@ -40,12 +41,12 @@ pub(super) async fn deck_can_be_resealed_with_another_key(store: SharedStore) {
     let old = store.deck(hand).await.expect("an answer").expect("a deck");
     let new = SealedDeck { key_id: vec![2; 16], sealed: vec![3; 100] };
 
-    store.reseal_deck(hand, &old, &new).await.expect("sealed with the new key");
+    assert_eq!(store.reseal_decks(&[resealed(hand, &old, &new)]).await, Ok(1));
     assert_eq!(store.deck(hand).await, Ok(Some(new.clone())));
     assert_eq!(store.keys_in_use().await, Ok(vec![(new.key_id.clone(), 1)]));
 
     let newer = SealedDeck { key_id: vec![3; 16], ..new.clone() };
-    assert_eq!(store.reseal_deck(hand, &old, &newer).await, Err(StoreError::Conflict), "it was read before");
+    assert_eq!(store.reseal_decks(&[resealed(hand, &old, &newer)]).await, Ok(0), "it was read before");
     assert_eq!(store.deck(hand).await, Ok(Some(new)));
 }
 
@@ -59,7 +60,7 @@ pub(super) async fn retired_key_cannot_seal_decks(store: SharedStore) {
 
     assert_eq!(store.retire_key(&old_key).await, Err(StoreError::KeyNeeded));
     assert_eq!(store.retire_key(&new.key_id).await, Err(StoreError::KeyUnknown));
-    store.reseal_deck(hand, &old, &new).await.expect("sealed with the new key");
+    assert_eq!(store.reseal_decks(&[resealed(hand, &old, &new)]).await, Ok(1));
     assert_eq!(store.old_keys().await, Ok([(old_key.clone(), false)].into()));
     for _ in 0..2 {
         store.retire_key(&old_key).await.expect("retired, and retired already");
@@ -69,7 +70,11 @@ pub(super) async fn retired_key_cannot_seal_decks(store: SharedStore) {
 
     model.commit(&*store, model.void("void")).await.expect("voided");
     assert_eq!(assert_rejected(&*store, &model, model.deal("deal")).await, StoreError::KeyRetired);
-    assert_eq!(store.reseal_deck(hand, &new, &old).await, Err(StoreError::KeyRetired));
+    assert_eq!(store.reseal_decks(&[resealed(hand, &new, &old)]).await, Err(StoreError::KeyRetired));
     model.key = new_key;
     model.commit(&*store, model.deal("deal")).await.expect("dealt with the new key");
+}
+
+fn resealed(hand: HandId, old: &SealedDeck, new: &SealedDeck) -> ResealedDeck {
+    ResealedDeck { hand, old: old.clone(), new: new.clone() }
 }

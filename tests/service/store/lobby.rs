@@ -128,6 +128,10 @@ pub(super) async fn lobby_lists_matching_tables_newest_first(store: SharedStore)
         assert_eq!(table_numbers(&list_lobby(&*store, &all, limit).await), newest_first, "in pages of {limit}");
     }
 
+    let ids: Vec<_> = list_lobby(&*store, &all, 50).await.iter().map(|row| row.key.1).collect();
+    let some = LobbyFilter { tables: vec![ids[3], TableId([7; 16]), ids[0], ids[3]], ..all.clone() };
+    assert_eq!(table_numbers(&list_lobby(&*store, &some, 1).await), [newest_first[0], newest_first[3]]);
+
     for filter in filter_combinations() {
         let expected: Vec<u16> =
             TABLES.iter().rev().filter(|known| known.matches(&filter)).map(|known| known.number).collect();

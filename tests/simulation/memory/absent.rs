@@ -11,14 +11,14 @@ use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::record::Micros;
 use razz_dealer::internal::reports::VERSION;
 use razz_dealer::internal::store::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Sums, TableRange, TransferSum,
-    TransferSumQuery, WalletSum,
+    Batch, Books, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Sums, TableRange, Totals,
+    TotalsQuery,
 };
 use razz_dealer::internal::store::tournaments::{ClockKey, StoredClock};
 use razz_dealer::internal::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
 use razz_dealer::internal::store::{
     Instance, MissingKey, RepeatedLeaf, ReportAudit, Row, RowAudit, SchemaAudit, SchemaComparison, StampStore, Stamps,
-    StoreError, StoredHandRow, StoredSeat, StoredSum, SumId,
+    StoreError, StoredHandRow, StoredOpening, StoredSeat, StoredSum, SumId,
 };
 use razz_dealer::internal::world::Stopwatch;
 
@@ -46,17 +46,22 @@ fixed_answers!(ReportStore {
     hands_by_time(&Currency, (Micros, u64), Micros, u32) -> Vec<HandRow>;
     hands_by_index(&Currency, Range<u64>) -> Vec<HandRow>;
     hands_by_table_range(&[TableRange], &Range<Micros>, u64, u32) -> Vec<HandRow>;
-    seat_changes(&Currency, &PlayerId) -> Vec<SeatRow>;
+    seat_changes(&Currency, &PlayerId, u64, u32) -> Vec<SeatRow>;
+    deck_openings(Option<TableId>, Range<u64>, u32) -> Vec<OpeningRow>;
     read_selection_slice(&Selection, i64) -> Slice;
     seat_taken_records(&Selection, &[&str]) -> Vec<Vec<u8>>;
     uncollected_rake(&Currency) -> Vec<(TableId, i64)>;
-    books(&Currencies) -> BTreeMap<String, Books>;
-    sum_transfers(&TransferSumQuery) -> Vec<TransferSum>;
-    sum_transfers_by_wallet(&Currency, Micros) -> Vec<WalletSum>;
+    read_totals(&TotalsQuery) -> Totals = Totals::default();
+    + {
+        async fn books(&self, _: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
+            Ok(self.data().books())
+        }
+    }
 });
 
 fixed_answers!(ReportAudit {
     stored_sums(&SumId, u32) -> (u64, Vec<StoredSum>) = (0, Vec::new());
+    stored_openings(i64, u32) -> Vec<StoredOpening> = Vec::new();
     stored_hands(i64, u32) -> Vec<StoredHandRow> = Vec::new();
     stored_seats(Option<&StoredSeat>, u32) -> Vec<StoredSeat> = Vec::new();
 });

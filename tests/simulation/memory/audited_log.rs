@@ -97,8 +97,13 @@ impl LogAudit for MemoryStore {
         Ok(Vec::new())
     }
 
-    async fn table_columns(&self, _: TableId) -> StoreResult<Option<TableColumns>> {
-        Ok(None)
+    async fn count_streams(&self) -> StoreResult<u64> {
+        let data = self.data();
+        Ok((data.tables.len() + data.hands.len() + data.wallets.len()) as u64)
+    }
+
+    async fn table_columns(&self, _: &[TableId]) -> StoreResult<Vec<(TableId, TableColumns)>> {
+        Ok(Vec::new())
     }
 
     async fn hand_columns(&self, _: TableId, _: (i64, HandId), _: u32) -> StoreResult<Vec<HandColumns>> {

@@ -1,12 +1,14 @@
 //! The list queries of the in-memory store: the lobby, transfers and hands.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use razz_dealer::internal::engine::{Chips, PlayerId};
-use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
+use razz_dealer::internal::engine::{Chips, Currencies, PlayerId};
+use razz_dealer::internal::ledger::{HandId, Seq, TableId, TransferKind, WalletKey};
 use razz_dealer::internal::record::{Micros, Tip};
+use razz_dealer::internal::store::reports::Books;
 use razz_dealer::internal::store::{
     HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, PaymentQuery, PlayerTransferQuery, Row, StoreError,
     StoredTransfer, StoredWallet, TransferCursor, TransferQuery, TransferScope, WalletFilter, WalletLists,
@@ -36,6 +38,7 @@ pub fn lobby(
 
 fn matches_lobby_filter(filter: &LobbyFilter, table: &TableRow) -> bool {
     let players: Vec<_> = table.players.iter().filter_map(|(_, player)| player.as_ref()).collect();
+    assert!(filter.tables.is_empty(), "no command lists tables by their IDs");
     (filter.closed || !table.is_closed)
         && filter.currencies.single_currency().is_none_or(|currency| table.currency == *currency)
         && (!filter.free_seat || players.len() < usize::from(table.seat_count))
@@ -138,10 +141,41 @@ impl WalletLists for MemoryStore {
 
     async fn payments(
         &self,
-        _: &PaymentQuery,
-        _: Option<&TransferCursor>,
-        _: u32,
+        query: &PaymentQuery,
+        after: Option<&TransferCursor>,
+        limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        unimplemented!("no command lists payments")
+        let PaymentQuery { currencies: Currencies::All, from: None, until: Some(until), oldest_first: false } = query
+        else {
+            unimplemented!("only an audit lists payments")
+        };
+        let key = |cursor: TransferCursor| (cursor.stored_at, cursor.wallet, cursor.seq);
+        let key_of = |row: &StoredTransfer| key(TransferCursor::from_transfer(row));
+
+        let mut rows: Vec<_> = self.data().payments().filter(|row| row.stored.stored_at < *until).cloned().collect();
+        rows.retain(|row| after.is_none_or(|after| key_of(row) < key(after.clone())));
+        rows.sort_by_key(key_of);
+        Ok(page(rows.into_iter().rev(), limit))
+    }
+}
+
+impl Data {
+    fn payments(&self) -> impl Iterator<Item = &StoredTransfer> {
+        let rows = self.wallets.values().flat_map(|wallet| &wallet.records);
+        rows.filter(|row| matches!(row.transfer.kind, TransferKind::Deposit | TransferKind::Withdrawal))
+    }
+
+    /// Returns the current books. All wallets count as players' wallets, and all chips at tables as those of seats.
+    pub(super) fn books(&self) -> BTreeMap<String, Books> {
+        let mut by_currency = BTreeMap::<String, Books>::new();
+        for StoredTransfer { transfer, .. } in self.payments() {
+            let books = by_currency.entry(transfer.currency.to_string()).or_insert_with(|| {
+                let total = self.total(&transfer.currency);
+                Books { in_wallets: total.in_wallets, at_seats: total.at_tables, ..Books::default() }
+            });
+            books.deposits += i128::from(transfer.gain().max(0));
+            books.withdrawals -= i128::from(transfer.gain().min(0));
+        }
+        by_currency
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
 use razz_dealer::internal::store::{
-    AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, HandWithRecords, Orphan, Row, SealedDeck,
+    AuditReads, AuditedHand, DeckKeys, HandEnd, HandLists, HandQuery, HandWithRecords, Orphan, ResealedDeck, Row,
     StoreError, StoredDeck, StoredRecord, StoredWallet,
 };
 
@@ -58,12 +58,17 @@ impl DeckKeys for MemoryStore {
         Ok(page(decks, limit))
     }
 
-    async fn reseal_deck(&self, hand: HandId, old: &SealedDeck, new: &SealedDeck) -> Result<(), StoreError> {
+    async fn reseal_decks(&self, decks: &[ResealedDeck]) -> Result<u64, StoreError> {
         let mut data = self.data();
-        let deck = data.hands.get_mut(&hand).map(|hand| &mut hand.deck).filter(|deck| *deck == old);
-        *deck.ok_or(StoreError::Conflict)? = new.clone();
-        data.old_keys.entry(old.key_id.clone()).or_default();
-        Ok(())
+        let mut count = 0;
+        for ResealedDeck { hand, old, new } in decks {
+            if let Some(stored) = data.hands.get_mut(hand).filter(|stored| stored.deck == *old) {
+                stored.deck = new.clone();
+                data.old_keys.entry(old.key_id.clone()).or_default();
+                count += 1;
+            }
+        }
+        Ok(count)
     }
 
     async fn keys_in_use(&self) -> Result<Vec<(Vec<u8>, u64)>, StoreError> {

@@ -6,7 +6,7 @@
 use super::replayed::ReplayedBooks;
 use super::{BooksEntry, EntryKind};
 use crate::audit::checks::log::sequence::LeafPosition;
-use crate::audit::context::{Findings, Inputs};
+use crate::audit::context::{Findings, Inputs, in_currency};
 use crate::audit::data::{Addition, Additions, ClosedBooks, Finding, FindingLocation};
 use crate::history::rfc3339;
 use crate::record::Micros;
@@ -64,7 +64,7 @@ impl ClosedBooksCheck {
                     let gain = transfer.gain();
                     Addition { transfers: 1, into_wallets: gain.max(0), out_of_wallets: -gain.min(0), ..located }
                 }
-                EntryKind::Settlement { rake } => Addition { hands: 1, rake, ..located },
+                EntryKind::Settlement { rake, .. } => Addition { hands: 1, rake, ..located },
             };
             additions.add(entry.currency.as_str(), entry.at.0.div_euclid(DAY), &addition);
         }
@@ -104,7 +104,7 @@ fn describe_addition(currency: &str, day: i64, addition: &Addition) -> String {
     let &Addition { ref example, transfers, into_wallets, out_of_wallets, hands, rake } = addition;
     let midnight = rfc3339(Micros(day.saturating_mul(DAY)));
     let date = midnight.split('T').next().unwrap_or_default();
-    let currency = if currency.is_empty() { String::new() } else { format!(" in {currency:?}") };
+    let currency = in_currency(currency);
     let plural = |count: u64| if count == 1 { "" } else { "s" };
 
     let chips = format!("{into_wallets} chips into wallets, {out_of_wallets} out of wallets");

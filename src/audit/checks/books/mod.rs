@@ -3,23 +3,24 @@
 pub mod closed;
 pub mod replayed;
 
-use crate::engine::{Currency, Outcome};
+use crate::engine::{Currency, Hand, Outcome};
 use crate::ledger::Transfer;
 use crate::record::Micros;
 use crate::replay::PlayedHand;
+use crate::reports::PeriodBooks;
 
 /// A transfer or a settlement, with the time at which it counts in the books.
 #[derive(Clone, Copy)]
 pub struct BooksEntry<'a> {
-    at: Micros,
-    currency: &'a Currency,
-    kind: EntryKind<'a>,
+    pub at: Micros,
+    pub currency: &'a Currency,
+    pub kind: EntryKind<'a>,
 }
 
 #[derive(Clone, Copy)]
-enum EntryKind<'a> {
+pub enum EntryKind<'a> {
     Transfer(&'a Transfer),
-    Settlement { rake: i64 },
+    Settlement { hand: &'a Hand, rake: i64 },
 }
 
 impl<'a> BooksEntry<'a> {
@@ -33,6 +34,14 @@ impl<'a> BooksEntry<'a> {
             return None;
         }
         let rake = hand.rake_parts().iter().map(|(_, part)| part.units()).sum();
-        Some(BooksEntry { at: log.at, currency: &hand.opening().currency, kind: EntryKind::Settlement { rake } })
+        Some(BooksEntry { at: log.at, currency: &hand.opening().currency, kind: EntryKind::Settlement { hand, rake } })
+    }
+
+    /// Adds the entry to the books of its currency.
+    pub fn add_to(self, books: &mut PeriodBooks) {
+        match self.kind {
+            EntryKind::Transfer(transfer) => books.add_transfer(self.at, transfer),
+            EntryKind::Settlement { rake, .. } => books.add_settlement(self.at, rake),
+        }
     }
 }

@@ -3,7 +3,7 @@
 
 use parking_lot::Mutex;
 
-use super::{BooksEntry, EntryKind};
+use super::BooksEntry;
 use crate::engine::Currency;
 use crate::record::Micros;
 use crate::reports::{BooksRow, PeriodBooks};
@@ -30,13 +30,8 @@ impl ReplayedBooks {
     }
 
     pub(in crate::audit) fn add_entry(&self, entry: BooksEntry<'_>) {
-        if *entry.currency != self.currency {
-            return;
-        }
-        let books = &mut self.sums.lock().books;
-        match entry.kind {
-            EntryKind::Transfer(transfer) => books.add_transfer(entry.at, transfer),
-            EntryKind::Settlement { rake } => books.add_settlement(entry.at, rake),
+        if *entry.currency == self.currency {
+            entry.add_to(&mut self.sums.lock().books);
         }
     }
 

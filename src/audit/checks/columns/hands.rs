@@ -44,7 +44,7 @@ impl ExpectedWakeTimes {
 
 /// Checks the columns of a table's hands, including hands that the replay did not reach. An incremental audit skips
 /// the hands before `baseline_hand`. It reads that hand again, because all later hands must have a higher `ended`.
-/// `logged_hand` is the hand at which the next audit will resume.
+/// `logged_hand` is the hand at which the next audit will resume. `prefetched` has the columns of all hands, if known.
 ///
 /// Returns the lowest new `ended`, from which an incremental audit checks that end numbers are unique.
 pub async fn check_hand_columns(
@@ -54,6 +54,7 @@ pub async fn check_hand_columns(
     table: TableId,
     [baseline_hand, logged_hand]: [u64; 2],
     wake_times: &ExpectedWakeTimes,
+    mut prefetched: Option<Vec<HandColumns>>,
 ) -> Result<Option<i64>, StoreError> {
     let reads = inputs.store.parts().log_audit;
 
@@ -64,7 +65,10 @@ pub async fn check_hand_columns(
     let mut first_end = None;
 
     loop {
-        let page = reads.hand_columns(table, previous_hand, PAGE).await;
+        let page = match prefetched.take() {
+            Some(all) => Ok(all),
+            None => reads.hand_columns(table, previous_hand, PAGE).await,
+        };
         let page = findings.report_if_corrupt(&FindingLocation::table(table), page)?.unwrap_or_default();
 
         // The baseline's own hand is read again, but is not new.

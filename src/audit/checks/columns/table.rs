@@ -9,26 +9,32 @@ use crate::ledger::TableId;
 use crate::record::{Micros, Seq};
 use crate::store::{StoreError, TableColumns, encode_guests};
 
-/// Compares the columns of a table's row with the table's currency, and with its state after record `seq`. Returns the
-/// row's `created_at`, if the row can be read.
-pub async fn compare_columns(
+/// Reads the columns of a table's row, or returns `None` if the row is missing or cannot be read.
+pub async fn read_columns(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    table: TableId,
+) -> Result<Option<TableColumns>, StoreError> {
+    let rows = inputs.store.parts().log_audit.table_columns(&[table]).await;
+    let mut rows = findings.report_if_corrupt(&FindingLocation::table(table), rows)?.unwrap_or_default();
+    Ok(rows.pop().map(|(_, columns)| columns))
+}
+
+/// Compares the columns of a table's row with the table's currency, and with its state after record `seq`.
+pub fn compare_columns(
     inputs: &Inputs<'_>,
     findings: &mut Findings,
     times: &mut TimeCheck,
-    table: TableId,
+    (table, columns): (TableId, &TableColumns),
     currency: &Currency,
     seq: Seq,
     state: &TableState,
-) -> Result<Option<Micros>, StoreError> {
-    let reads = inputs.store.parts().log_audit;
+) {
     let at = FindingLocation::table(table);
-    let columns = reads.table_columns(table).await;
-    let Some(Some(columns)) = findings.report_if_corrupt(&at, columns)? else { return Ok(None) };
-
     compare_currency(findings, &at, "the currency in its row", &columns.currency, currency);
     // Compare only if the columns still describe record `seq`. A newer record may have overwritten them.
     if u64::try_from(columns.seq) == Ok(seq.0) {
-        compare_with_state(findings, &at, &columns, state);
+        compare_with_state(findings, &at, columns, state);
     }
 
     if let Some(stored_at) = columns.first_stored_at {
@@ -48,7 +54,6 @@ pub async fn compare_columns(
         let what = "`hand_open` or `wake_after` is set in its row, but it has no hand".to_owned();
         findings.add(Finding::Record { at, what });
     }
-    Ok(Some(Micros(columns.created_at)))
 }
 
 fn compare_with_state(findings: &mut Findings, at: &FindingLocation, columns: &TableColumns, state: &TableState) {

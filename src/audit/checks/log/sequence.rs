@@ -116,6 +116,14 @@ impl LeafSequence {
         }
     }
 
+    /// Uses `leaves`, if they are known, as the first page. They must be all the leaves that the log has of the series.
+    pub fn with_all_leaves(mut self, leaves: Option<Vec<KnownLeaf>>) -> LeafSequence {
+        if let Some(leaves) = leaves {
+            self.load_page(leaves);
+        }
+        self
+    }
+
     /// Compares the next record of a series with its leaf. The record must have been stored before this cursor was
     /// created.
     pub async fn compare_with_leaf(

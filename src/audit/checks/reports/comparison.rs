@@ -15,15 +15,31 @@ use crate::reports::facts::Facts;
 use crate::reports::{VERSION, count};
 use crate::store::StoreError;
 use crate::store::audit::reports::{ReportAudit, StoredHand, StoredSeat, StoredSum, SumId};
-use crate::store::reports::{Batch, Cursor, ReportStore, Sum};
+use crate::store::reports::{Batch, Cursor, ReportStore, Subtotal};
+
+/// The first version of the reports that has totals and deck openings. Its other rows are those of the version before.
+const FIRST_VERSION_WITH_TOTALS: i64 = 2;
+
+/// The number of sums per page, and per batch of expected sums.
+const SUMS_PER_PAGE: u32 = 4 * PAGE;
+
+/// The outcome of a comparison.
+pub struct Differences {
+    pub descriptions: Vec<String>,
+    /// Whether the totals of transfers were accepted because one that they count is damaged.
+    pub has_unchecked_totals: bool,
+}
 
 pub struct Comparison {
     /// The log's tree head up to which the reports are complete. It is read after all stored sums.
     pub head: Head,
+    /// Whether a transfer is damaged. Unlike a hand, it has no row that says what it added to the sums.
+    pub has_damaged_transfer: bool,
+    has_totals: bool,
     generation: i64,
     /// The number of entries up to `head` that the reports claim to be unreadable.
     unreadable: u64,
-    /// The number of stored sums without any hand. They add nothing to the totals, but reports would list them.
+    /// The number of stored sums without any entry. They add nothing to the totals, but reports would list them.
     empty_sums: usize,
     stored: DailyTotals,
     counted: DailyTotals,
@@ -39,7 +55,7 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Starts a comparison by reading the stored sums. Returns `None` if another version of the dealer wrote the
+    /// Starts a comparison by reading the stored sums. Returns `None` if an unknown version of the dealer wrote the
     /// reports.
     pub async fn begin(
         store: &dyn ReportStore,
@@ -50,31 +66,46 @@ impl Comparison {
         if before.head.size.cast_signed() < 0 {
             return Err(StoreError::Corrupt("`report_cursor.size` is negative".to_owned()));
         }
-        if before.version != VERSION {
+        if !(1..=VERSION).contains(&before.version) {
             return Ok(None);
         }
 
         let [mut stored, counted] = [salt; 2].map(DailyTotals::new);
         let mut sizes = BTreeMap::new();
         let mut empty_sums = 0;
-        let mut next = Some(SumId::FIRST);
-        while let Some(after) = next {
-            let (size, mut page) = reads.stored_sums(&after, PAGE).await?;
-            if sizes.values().next_back() != Some(&size) {
-                sizes.insert(after, size);
+        let has_totals = before.version >= FIRST_VERSION_WITH_TOTALS;
+        for first in SumId::FIRST.into_iter().filter(|id| has_totals || matches!(id, SumId::Rake { .. })) {
+            let mut next = Some(first);
+            while let Some(after) = next {
+                let (size, mut page) = reads.stored_sums(&after, SUMS_PER_PAGE).await?;
+                if sizes.values().next_back() != Some(&size) {
+                    sizes.insert(after, size);
+                }
+                for row in &page {
+                    stored.add_sum(row);
+                }
+                empty_sums += page.iter().filter(|row| row.subtotal == Subtotal::default()).count();
+                let is_full = page.len() == SUMS_PER_PAGE as usize;
+                next = page.pop().filter(|_| is_full).map(|last| last.id);
             }
-            for row in &page {
-                stored.add_sum(row);
-            }
-            empty_sums += page.iter().filter(|row| row.sum == Sum::default()).count();
-            let is_full = page.len() == PAGE as usize;
-            next = page.pop().filter(|_| is_full).map(|last| last.id);
         }
 
         let Cursor { head, unreadable, .. } = store.report_cursor().await?;
         let generation = before.generation;
         let (common, damaged) = Default::default();
-        Ok(Some(Comparison { head, generation, unreadable, empty_sums, stored, counted, sizes, common, damaged }))
+        Ok(Some(Comparison {
+            head,
+            has_damaged_transfer: false,
+            has_totals,
+            generation,
+            unreadable,
+            empty_sums,
+            stored,
+            counted,
+            sizes,
+            common,
+            damaged,
+        }))
     }
 
     /// Adds the log entry at `index` to the expected totals. `add` writes the entry to a batch. Entries can arrive in
@@ -98,18 +129,22 @@ impl Comparison {
         for (currency, player, row) in batch.seats.drain(..) {
             self.counted.add_seat(&StoredSeat::from_report_row(&currency, &player, &row));
         }
+        for row in batch.openings.drain(..).filter(|_| self.has_totals) {
+            self.counted.add_opening(&(row.index.cast_signed(), row.table.0.to_vec(), row.seq.0.cast_signed()));
+        }
 
-        if is_common && batch.sums.len() < PAGE as usize {
+        if is_common && batch.sums.len() + batch.totals.len() < SUMS_PER_PAGE as usize {
             self.common = batch;
         } else {
-            self.add_expected_sums(index, batch);
+            self.add_expected_sums(index, &batch);
         }
     }
 
     /// Adds the sums in `batch` to the expected totals. Skips each sum whose stored counterpart did not yet include the
     /// log entry at `index` when it was read.
-    fn add_expected_sums(&mut self, index: u64, batch: Batch) {
-        for row in batch.sums.into_iter().map(|(key, sum)| StoredSum { id: key.into(), sum }) {
+    fn add_expected_sums(&mut self, index: u64, batch: &Batch) {
+        let totals = if self.has_totals { batch.all_totals() } else { BTreeMap::new() };
+        for row in batch.all_sums().into_iter().map(StoredSum::from).chain(totals.into_iter().map(StoredSum::from)) {
             if self.sizes.range(..&row.id).next_back().is_some_and(|(_, size)| index < *size) {
                 self.counted.add_sum(&row);
             }
@@ -122,13 +157,16 @@ impl Comparison {
         mut self,
         store: &dyn ReportStore,
         reads: &dyn ReportAudit,
-    ) -> Result<Option<Vec<String>>, StoreError> {
+    ) -> Result<Option<Differences>, StoreError> {
         let common = std::mem::take(&mut self.common);
         // Index 0 makes the common entries count towards every sum, because every sum includes the log's first entry.
-        self.add_expected_sums(0, common);
+        self.add_expected_sums(0, &common);
 
-        let highest =
-            [("report_hands", self.read_hands(reads).await?), ("report_seats", self.read_seats(reads).await?)];
+        let highest = [
+            ("report_hands", self.read_hands(reads).await?),
+            ("report_seats", self.read_seats(reads).await?),
+            ("report_openings", self.read_openings(reads).await?),
+        ];
         let after = store.report_cursor().await?;
         // Check that the reports' cursor never moved back, as it can after a failover.
         let has_only_grown = self.sizes.values().chain([&self.head.size, &after.head.size]).is_sorted();
@@ -142,18 +180,21 @@ impl Comparison {
         let planted = planted.map(|(table, index)| {
             format!("`{table}` has a row for leaf {index}, which is not counted yet, so the reports will stop there")
         });
+        // If the reports count every damaged entry as unreadable, their totals lack the same entries as ours.
+        let may_count_damage = self.has_damaged_transfer && self.unreadable < self.damaged.len() as u64;
+        let has_unchecked_totals = may_count_damage && self.stored.copy_totals_of_transfers(&self.counted);
         let mut differences = self.stored.describe_differences(&self.counted);
         differences.extend(planted);
 
         // Either of these is only a further sign of any difference above.
         if differences.is_empty() && self.empty_sums > 0 {
-            differences.push(format!("the rake report has rows without any hand: {}", self.empty_sums));
+            differences.push(format!("the reports have sums without any hand or transfer: {}", self.empty_sums));
         }
         if differences.is_empty() && self.unreadable > self.damaged.len() as u64 {
             let (claimed, found) = (self.unreadable, self.damaged.len());
             differences.push(format!("the reports count {claimed} entries as unreadable, but the log has {found}"));
         }
-        Ok(Some(differences))
+        Ok(Some(Differences { descriptions: differences, has_unchecked_totals }))
     }
 
     /// Adds the stored hand rows up to `head` to the totals, and returns the highest log index of any row.
@@ -170,11 +211,29 @@ impl Comparison {
                 } else if let (Some((currency, row)), Ok(facts)) = (stored.decode(), Facts::decode(&stored.facts[..])) {
                     let mut batch = Batch::default();
                     count::add_settled_hand(&mut batch, &currency, row.stamp, row.hand, row.number, &facts);
-                    self.add_expected_sums(row.stamp.index, batch);
+                    self.add_expected_sums(row.stamp.index, &batch);
                 }
             }
 
             highest = page.last().map_or(highest, |last| last.index);
+            first = highest.checked_add(1).filter(|_| page.len() == PAGE as usize);
+        }
+        Ok(highest)
+    }
+
+    /// Like `read_hands`, for the deck openings.
+    async fn read_openings(&mut self, reads: &dyn ReportAudit) -> Result<i64, StoreError> {
+        let mut highest = i64::MIN;
+        let mut first = self.has_totals.then_some(i64::MIN);
+
+        while let Some(index) = first {
+            let page = reads.stored_openings(index, PAGE).await?;
+            for row @ &(index, ..) in &page {
+                highest = index;
+                if index < self.head.size.cast_signed() && !self.damaged.contains(&index.cast_unsigned()) {
+                    self.stored.add_opening(row);
+                }
+            }
             first = highest.checked_add(1).filter(|_| page.len() == PAGE as usize);
         }
         Ok(highest)
@@ -187,8 +246,15 @@ impl Comparison {
         while let Some(last) = page.last() {
             for row in &page {
                 highest = highest.max(row.index);
-                if row.index < self.head.size.cast_signed() && !self.damaged.contains(&row.index.cast_unsigned()) {
+                if row.index >= self.head.size.cast_signed() {
+                    continue;
+                }
+                if !self.damaged.contains(&row.index.cast_unsigned()) {
                     self.stored.add_seat(row);
+                } else if let Some((currency, player, row)) = row.decode() {
+                    let mut batch = Batch::default();
+                    count::add_seat_change(&mut batch, &currency, &player, row);
+                    self.add_expected_sums(row.stamp.index, &batch);
                 }
             }
             let done = StoredSeat::page_key(Some(last));

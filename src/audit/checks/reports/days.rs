@@ -4,13 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
 
+use crate::audit::context::in_currency;
 use crate::history::rfc3339;
 use crate::record::Micros;
 use crate::sha256::sha256;
-use crate::store::audit::reports::{StoredHand, StoredSeat, StoredSum};
-use crate::store::reports::Scope;
+use crate::store::audit::reports::{StoredHand, StoredOpening, StoredSeat, StoredSum, SumId};
+use crate::store::reports::{Figure, Scope, Span};
 
-const DAY: i64 = 86_400_000_000;
+const DAY: i64 = Span::Day.length();
 
 /// Daily totals, either of the stored report rows or of the rows computed from the records.
 pub struct DailyTotals {
@@ -19,11 +20,11 @@ pub struct DailyTotals {
     totals: BTreeMap<GroupKey, GroupTotal>,
 }
 
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct GroupKey {
     currency: String,
-    /// The number of days since 1 January 1970.
-    day: i64,
+    /// The number of days since 1 January 1970, or `None` for rows that belong to no day.
+    day: Option<i64>,
     part: ReportPart,
 }
 
@@ -32,6 +33,8 @@ enum ReportPart {
     Rake { kind: i64, is_day: bool },
     Hands,
     Seats,
+    Totals { is_from_transfers: bool },
+    Openings,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
@@ -62,17 +65,39 @@ impl DailyTotals {
         DailyTotals { salt, totals: BTreeMap::new() }
     }
 
-    pub fn add_sum(&mut self, StoredSum { id, sum }: &StoredSum) {
-        let part = ReportPart::Rake { kind: id.kind, is_day: id.is_day == 1 };
-        self.add_to_group(GroupKey::new(&id.currency, id.start, part), id, sum.rake, sum.hands.into());
+    pub fn add_sum(&mut self, StoredSum { id, subtotal }: &StoredSum) {
+        let group = match *id {
+            SumId::Rake { ref currency, kind, is_day, start, .. } => {
+                GroupKey::new(currency, Some(start), ReportPart::Rake { kind, is_day: is_day == 1 })
+            }
+            SumId::Total { ref currency, span, start, figure, .. } => {
+                let is_from_transfers = ![Figure::Results as i64, Figure::SeatChanges as i64].contains(&figure);
+                let part = ReportPart::Totals { is_from_transfers };
+                GroupKey::new(currency, (span != Span::AllTime as i64).then_some(start), part)
+            }
+        };
+        self.add_to_group(group, id, subtotal.amount, subtotal.entries.into());
+    }
+
+    pub fn add_opening(&mut self, row: &StoredOpening) {
+        self.add_to_group(GroupKey::new("", None, ReportPart::Openings), row, 0, 1);
+    }
+
+    /// Takes over the totals of transfers from `counted`, and returns whether they were different.
+    pub fn copy_totals_of_transfers(&mut self, counted: &DailyTotals) -> bool {
+        let is_copied = |group: &GroupKey| group.part == ReportPart::Totals { is_from_transfers: true };
+        let own: BTreeMap<_, _> = self.totals.extract_if(.., |group, _| is_copied(group)).collect();
+        let copies = counted.totals.iter().filter(|(group, _)| is_copied(group));
+        self.totals.extend(copies.clone().map(|(group, total)| (group.clone(), *total)));
+        !own.iter().eq(copies)
     }
 
     pub fn add_hand(&mut self, row: &StoredHand) {
-        self.add_to_group(GroupKey::new(&row.currency, row.at, ReportPart::Hands), row, 0, 1);
+        self.add_to_group(GroupKey::new(&row.currency, Some(row.at), ReportPart::Hands), row, 0, 1);
     }
 
     pub fn add_seat(&mut self, row: &StoredSeat) {
-        self.add_to_group(GroupKey::new(&row.currency, row.at, ReportPart::Seats), row, 0, 1);
+        self.add_to_group(GroupKey::new(&row.currency, Some(row.at), ReportPart::Seats), row, 0, 1);
     }
 
     fn add_to_group(&mut self, group: GroupKey, key: &impl Hash, rake: i128, count: i128) {
@@ -93,14 +118,18 @@ impl DailyTotals {
         let groups: BTreeSet<&GroupKey> = self.totals.keys().chain(counted.totals.keys()).collect();
         let mut wrong: Vec<&GroupKey> =
             groups.into_iter().filter(|group| totals(group)[0] != totals(group)[1]).collect();
+        // A wrong day also makes the totals of all time wrong.
+        if wrong.iter().any(|group| group.day.is_some()) {
+            wrong.retain(|group| group.day.is_some() || group.part == ReportPart::Openings);
+        }
         wrong.dedup_by(|next, first| (&next.currency, next.day) == (&first.currency, first.day));
         wrong.into_iter().map(|group| group.describe_total_mismatch(totals(group))).collect()
     }
 }
 
 impl GroupKey {
-    fn new(currency: &str, at: i64, part: ReportPart) -> GroupKey {
-        GroupKey { currency: currency.to_owned(), day: at.div_euclid(DAY), part }
+    fn new(currency: &str, at: Option<i64>, part: ReportPart) -> GroupKey {
+        GroupKey { currency: currency.to_owned(), day: at.map(|at| at.div_euclid(DAY)), part }
     }
 
     fn describe_total_mismatch(&self, [stored, counted]: [GroupTotal; 2]) -> String {
@@ -110,9 +139,14 @@ impl GroupKey {
             ReportPart::Rake { .. } => ("the rake report", "hands"),
             ReportPart::Hands => ("`report_hands`", "rows"),
             ReportPart::Seats => ("`report_seats`", "rows"),
+            ReportPart::Totals { .. } => ("`report_totals`", "entries"),
+            ReportPart::Openings => ("`report_openings`", "rows"),
         };
 
-        let difference = if stored.rake != counted.rake {
+        // The sums of `report_totals` mix several spans, and so would mean nothing to a reader.
+        let difference = if matches!(self.part, ReportPart::Totals { .. }) {
+            "has totals that differ from the records".to_owned()
+        } else if stored.rake != counted.rake {
             format!("has {} chips of rake, but the hands give {}", stored.rake, counted.rake)
         } else if stored.count != counted.count {
             format!("has {} {unit}, but the records give {}", stored.count, counted.count)
@@ -120,9 +154,9 @@ impl GroupKey {
             "has rows that differ from the records".to_owned()
         };
 
-        let midnight = rfc3339(Micros(self.day.saturating_mul(DAY)));
-        let date = midnight.split('T').next().unwrap_or_default();
-        let currency = if self.currency.is_empty() { String::new() } else { format!(" in {:?}", self.currency) };
-        format!("{name} for {date} (UTC){currency} {difference}")
+        let midnight = self.day.map(|day| rfc3339(Micros(day.saturating_mul(DAY))));
+        let date = midnight.map(|time| format!(" for {} (UTC)", time.split('T').next().unwrap_or_default()));
+        let currency = in_currency(&self.currency);
+        format!("{name}{}{currency} {difference}", date.unwrap_or_default())
     }
 }

@@ -1,27 +1,31 @@
 //! Compares the stored reports with the records.
 //!
-//! The table replays replay every hand anyway, so they also compute the expected report totals. If those totals match
+//! The replays read every record anyway, so they also compute the expected report totals. If those totals match
 //! the reports and no other check has a finding, the reports are confirmed. Otherwise a second pass recomputes the
 //! totals from the signed log, entry by entry, as a dealer would. Only that second pass produces findings.
 
 mod comparison;
 mod days;
 
-use comparison::Comparison;
+use comparison::{Comparison, Differences};
 use parking_lot::Mutex;
 
 use super::log::sequence::LeafPosition;
 use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{Finding, FindingLocation, WarningKind};
-use crate::evidence::Frontier;
+use crate::evidence::{Frontier, Subject};
 use crate::reports::count;
 use crate::store::audit::reports::ReportAudit;
 use crate::store::reports::{Batch, ReportStore};
 use crate::store::{Parts, StoreError};
+use crate::tlog::feed::Content;
 use crate::tlog::{LogError, RecentTiles, Tiles, feed};
 
 /// The advice that ends every finding about the reports.
 pub(crate) const REBUILD_REPORTS: &str = "Find out why, and then run `razz-dealer report rebuild`";
+
+const UNCHECKED_TOTALS: &str = "the reports' totals of transfers were not compared with the records, because they \
+                                count a transfer that is damaged now. Restore that transfer from a backup";
 
 /// The maximum number of attempts to compare the reports. A rebuild of the reports makes the current attempt fail.
 const MAX_ATTEMPTS: usize = 5;
@@ -41,7 +45,7 @@ impl From<StoreError> for SkipReason {
     }
 }
 
-/// The totals that the stored reports should have. The replays of all tables add to them.
+/// The totals that the stored reports should have. The replays of all tables and wallets add to them.
 pub struct ExpectedReports(Mutex<Option<Comparison>>);
 
 impl ExpectedReports {
@@ -78,7 +82,10 @@ impl ExpectedReports {
         let differences_or_warning = match compare_reports(inputs, store, reads).await {
             Ok((entry_count, differences)) => {
                 findings.coverage().report_leaves = Some(entry_count);
-                Ok(differences)
+                if differences.has_unchecked_totals {
+                    findings.warn(WarningKind::ReportsNotChecked, &FindingLocation::default(), UNCHECKED_TOTALS);
+                }
+                Ok(differences.descriptions)
             }
             Err(SkipReason::Store(StoreError::Corrupt(why))) => Ok(vec![format!("the reports cannot be read: {why}")]),
             Err(SkipReason::Store(StoreError::Unusable(why))) => Err(skip_warning(&why)),
@@ -112,7 +119,7 @@ impl ExpectedReports {
         {
             return None;
         }
-        comparison.finish(store, reads).await.ok()??.is_empty().then_some(head.size)
+        comparison.finish(store, reads).await.ok()??.descriptions.is_empty().then_some(head.size)
     }
 }
 
@@ -131,7 +138,7 @@ async fn compare_reports(
     inputs: &Inputs<'_>,
     store: &dyn ReportStore,
     reads: &dyn ReportAudit,
-) -> Result<(u64, Vec<String>), SkipReason> {
+) -> Result<(u64, Differences), SkipReason> {
     for _ in 0..MAX_ATTEMPTS {
         let comparison = Comparison::begin(store, reads, inputs.scope.salt).await?;
         let mut comparison = comparison.ok_or(SkipReason::Other("another version of the dealer wrote them"))?;
@@ -165,6 +172,8 @@ async fn add_log_to_comparison(inputs: &Inputs<'_>, comparison: &mut Comparison)
             };
             for (leaf, content) in page.iter().zip(&contents) {
                 let index = tree.size();
+                comparison.has_damaged_transfer |=
+                    matches!(content, Content::Unreadable { subject: None | Some(Subject::Wallet { .. }), .. });
                 comparison.add_log_entry(index, |batch| count::add_log_entry(batch, index, content));
                 tree.push(leaf);
             }

@@ -26,6 +26,7 @@ pub async fn check_hand(
     let id = stored.id;
     let number = stored.number;
     job.unreported.hands += 1;
+    job.shared.answers.add_hand(id);
 
     let (played, events) = replay_hand(job, replay, &FindingLocation::hand(table, number, id), &stored).unzip();
     if played.is_none() {

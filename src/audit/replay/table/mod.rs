@@ -8,6 +8,8 @@ mod record;
 mod row;
 mod state;
 
+use std::sync::Arc;
+
 use super::job::ReplayJob;
 use crate::audit::checks::columns::hands::check_hand_columns;
 use crate::audit::checks::conduct::{check_suspect_timeouts, observe_newer_records};
@@ -50,9 +52,17 @@ pub async fn check_table(job: &mut ReplayJob<'_>, id: TableId, row: Option<&Stor
     // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
     let page_size = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
     let mut readers = TableReaders {
-        records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit)),
-        hands: Rows::new(number, page_size, |hand| hand.number, |after, limit| store.hands_of(id, after, limit)),
-        transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&query, Some(Seq(after)), limit)),
+        records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit))
+            .with_all_rows(job.prefetched.records.take()),
+        hands: Rows::new(
+            number,
+            page_size,
+            |hand: &AuditedHand| hand.number,
+            |after, limit| store.hands_of(id, after, limit),
+        )
+        .with_all_rows(job.prefetched.hands.take()),
+        transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&query, Some(Seq(after)), limit))
+            .with_all_rows(job.prefetched.transfers.take()),
     };
 
     if !store.is_shared() {
@@ -75,8 +85,10 @@ async fn replay_table(
     let TableReplay { id, row, baseline: initial_baseline, .. } = replay;
     let at = FindingLocation::table(id);
     let (last_record_seq, last_hand_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
-    let mut record_leaves = LeafSequence::new(job.inputs, LeafSeries::Table(id), initial_baseline.record.number);
-    let mut hand_leaves = LeafSequence::new(job.inputs, LeafSeries::Hands(id), initial_baseline.hand.number);
+    let mut record_leaves = LeafSequence::new(job.inputs, LeafSeries::Table(id), initial_baseline.record.number)
+        .with_all_leaves(job.prefetched.record_leaves.take());
+    let mut hand_leaves = LeafSequence::new(job.inputs, LeafSeries::Hands(id), initial_baseline.hand.number)
+        .with_all_leaves(job.prefetched.hand_leaves.take());
 
     // Merge the three streams: each table record comes after the hands that began before it, and with its transfers.
     while let Some(record) =
@@ -132,9 +144,9 @@ async fn replay_table(
         compare_with_row(job, &replay, row).await?;
     }
     let resume_points = [initial_baseline.hand.number, replay.baseline.hand.number];
+    let (pins, columns) = (&mut job.notes.pins, job.prefetched.hand_columns.take());
     job.notes.first_end =
-        check_hand_columns(job.inputs, job.findings, &mut job.notes.pins, id, resume_points, &replay.wake_times)
-            .await?;
+        check_hand_columns(job.inputs, job.findings, pins, id, resume_points, &replay.wake_times, columns).await?;
 
     Ok(finish_table(job, replay))
 }
@@ -142,8 +154,9 @@ async fn replay_table(
 /// Saves the table's resume point for the next audit, and returns the table's last hash.
 fn finish_table(job: &mut ReplayJob<'_>, replay: TableReplay<'_>) -> Hash {
     job.unreported.tables += 1;
-    if job.inputs.earlier.is_some() {
-        job.notes.tables.insert(replay.id, replay.baseline);
+    if let Some(earlier) = job.inputs.earlier {
+        let unchanged = earlier.tables.get(&replay.id).filter(|saved| ***saved == replay.baseline);
+        job.notes.tables.insert(replay.id, unchanged.map_or_else(|| Arc::new(replay.baseline), Arc::clone));
     }
     let table = replay.table.map_or(Hash::default(), |table| table.tip.hash);
     replay.latest.map_or(table, |latest| latest.1)

@@ -2,11 +2,12 @@
 
 use super::state::{TableReaders, TableReplay};
 use crate::audit::checks::chips::compare_players_and_chips;
-use crate::audit::checks::columns::table::compare_columns;
+use crate::audit::checks::columns::table::{compare_columns, read_columns};
 use crate::audit::checks::pins::check_creation_time;
 use crate::audit::data::{Finding, FindingLocation};
 use crate::audit::replay::job::ReplayJob;
 use crate::ledger::HandId;
+use crate::record::Micros;
 use crate::replay::PlayedTable;
 use crate::store::{StoreError, StoredTable};
 
@@ -71,12 +72,16 @@ pub async fn compare_with_row(
     compare_players_and_chips(job.findings, &at, row, table, &replay.newer_results);
 
     let Some(currency) = &replay.currency else { return Ok(()) };
+    let columns = match job.prefetched.columns.take() {
+        None => read_columns(job.inputs, job.findings, replay.id).await?,
+        prefetched => prefetched,
+    };
+    let Some(columns) = columns else { return Ok(()) };
     let times = &mut job.notes.times;
-    let created_at =
-        compare_columns(job.inputs, job.findings, times, replay.id, currency, tip.seq, table.state()).await?;
+    compare_columns(job.inputs, job.findings, times, (replay.id, &columns), currency, tip.seq, table.state());
 
-    if let Some(created_at) = created_at.filter(|_| replay.baseline.record.number > 0) {
-        check_creation_time(job.inputs, job.findings, &mut job.notes.pins, replay.id, created_at);
+    if replay.baseline.record.number > 0 {
+        check_creation_time(job.inputs, job.findings, &mut job.notes.pins, replay.id, Micros(columns.created_at));
     }
     Ok(())
 }

@@ -18,7 +18,7 @@ use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::fairness::{self, KeyId, SealingKeys};
 use crate::keyfile;
 use crate::ledger::HandId;
-use crate::store::{SealedDeck, Store, StoreError, StoredDeck};
+use crate::store::{ResealedDeck, SealedDeck, Store, StoreError, StoredDeck};
 use crate::world::World;
 
 /// The number of decks to read per query.
@@ -141,19 +141,17 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
     }
 }
 
-/// Calls `work` with the deck of every hand.
-async fn for_each_deck(
+/// Calls `work` with each page of the decks of all hands.
+async fn for_each_page(
     store: &dyn Store,
-    mut work: impl AsyncFnMut(&StoredDeck) -> anyhow::Result<()>,
+    mut work: impl AsyncFnMut(&[StoredDeck]) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let mut after: Option<HandId> = None;
     loop {
         let page = store.decks(after, PAGE_SIZE).await?;
         let Some(last) = page.last() else { return Ok(()) };
         after = Some(last.hand);
-        for deck in &page {
-            work(deck).await?;
-        }
+        work(&page).await?;
     }
 }
 
@@ -171,12 +169,14 @@ struct DeckCounts {
 impl DeckCounts {
     async fn read(store: &dyn Store) -> anyhow::Result<DeckCounts> {
         let mut counts = DeckCounts::default();
-        for_each_deck(store, async |stored| {
-            let (decks, in_use) = counts.by_key.entry(stored.deck.key_id.clone()).or_default();
-            *decks += 1;
-            *in_use += u64::from(stored.in_use);
-            // The decks come oldest first.
-            counts.newest_key = Some(stored.deck.key_id.clone());
+        for_each_page(store, async |page| {
+            for stored in page {
+                let (decks, in_use) = counts.by_key.entry(stored.deck.key_id.clone()).or_default();
+                *decks += 1;
+                *in_use += u64::from(stored.in_use);
+                // The decks come oldest first.
+                counts.newest_key = Some(stored.deck.key_id.clone());
+            }
             Ok(())
         })
         .await?;
@@ -239,29 +239,38 @@ async fn rewrap_decks(store: &dyn Store, keys: &SealingKeys) -> anyhow::Result<u
     // Maps each failure reason to the number of affected decks and the first affected hand.
     let mut failed = BTreeMap::<String, (u64, String)>::new();
 
-    for_each_deck(store, async |stored| {
-        let StoredDeck { hand, table, number, deck: old, .. } = stored;
-        if old.key_id == current.id().0 {
-            unchanged += 1;
-            return Ok(());
-        }
+    // Each page is one transaction, because a commit for each deck would take most of the time.
+    for_each_page(store, async |page| {
+        let mut decks = Vec::new();
+        for stored in page {
+            let StoredDeck { hand, table, number, deck: old, .. } = stored;
+            if old.key_id == current.id().0 {
+                unchanged += 1;
+                continue;
+            }
 
-        match keys.open(hand.0, *number, &old.sealed) {
-            Ok(secret) => {
-                let sealed = fairness::seal(current, world.random::<24>()?, hand.0, *number, &secret);
-                match store.reseal_deck(*hand, old, &SealedDeck { key_id: current.id().to_vec(), sealed }).await {
-                    Ok(()) => encrypted += 1,
-                    // Another process has re-encrypted this deck since it was read.
-                    Err(StoreError::Conflict) => unchanged += 1,
-                    Err(error) => return Err(error.into()),
+            match keys.open(hand.0, *number, &old.sealed) {
+                Ok(secret) => {
+                    let sealed = fairness::seal(current, world.random::<24>()?, hand.0, *number, &secret);
+                    decks.push(ResealedDeck {
+                        hand: *hand,
+                        old: old.clone(),
+                        new: SealedDeck { key_id: current.id().to_vec(), sealed },
+                    });
+                }
+                Err(error) => {
+                    let reason = format!("key {}: {error}", hex::encode(&old.key_id));
+                    let (count, _) =
+                        failed.entry(reason).or_insert_with(|| (0, format!("table {table} hand {number}")));
+                    *count += 1;
                 }
             }
-            Err(error) => {
-                let reason = format!("key {}: {error}", hex::encode(&old.key_id));
-                let (decks, _) = failed.entry(reason).or_insert_with(|| (0, format!("table {table} hand {number}")));
-                *decks += 1;
-            }
         }
+
+        let replaced = if decks.is_empty() { 0 } else { store.reseal_decks(&decks).await? };
+        encrypted += replaced;
+        // Another process has re-encrypted the others since they were read.
+        unchanged += decks.len() as u64 - replaced;
         Ok(())
     })
     .await?;

@@ -51,7 +51,7 @@ Checks that:
 - no chip was created, lost or moved to another currency,
 - every finished hand, table record and transfer is in the log exactly once, and the log contains nothing else,
 - with --verifier-key, or the keys of the service, the stored checkpoint has no false signature,
-- the reports of rake, results and sessions match the records,
+- the reports, and the dealer's answers about books, balances, payments and hands, match the records,
 - the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
 - no hand was dealt well inside a stop of play, which is only a warning,
 - with the deck keys, every deck opens and matches its commitment, and no seed was used twice,

@@ -1,7 +1,7 @@
 //! Locks, reads and replaces the file of `--state`.
 
 use std::fs::{File, TryLockError};
-use std::io::ErrorKind;
+use std::io::{BufWriter, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -62,7 +62,7 @@ impl StateFile {
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
-        let saved = files::replace_privately(&self.path, state::encode(state)?.as_bytes());
+        let saved = files::replace_privately(&self.path, &|file| state::write(state, BufWriter::new(file)));
         saved.with_context(|| format!("{} cannot be saved", self.name))
     }
 }

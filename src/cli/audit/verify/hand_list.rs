@@ -2,6 +2,7 @@
 //! `verify` reads it.
 
 use std::collections::BTreeSet;
+use std::io::Write;
 use std::path::Path;
 
 use anyhow::Context;
@@ -21,7 +22,7 @@ pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<TableHandNumber>) ->
     let path = folder.join(FILE_NAME);
     let lines: Vec<String> = hands.iter().map(|(table, number)| format!("hand {number} of table {table}\n")).collect();
     let written = match (hands.is_empty(), path.exists()) {
-        (false, _) => files::replace_privately(&path, lines.concat().as_bytes()),
+        (false, _) => files::replace_privately(&path, &|file| file.write_all(lines.concat().as_bytes())),
         (true, true) => std::fs::remove_file(&path).and_then(|()| files::sync_parent_folder(&path)),
         (true, false) => Ok(()),
     };

@@ -37,9 +37,9 @@ The time zone comes from --time-zone, or else from TZ, /etc/localtime or /etc/ti
 IANA name, the command prints a warning and uses UTC. Text and JSON output state the time zone. For CSV without
 --time-zone, the zone is printed to standard error if that is a terminal.
 
-Totals cover the whole period even with --limit, and a note on standard error reports any omitted rows. The 5,000 newest
-tables are shown by name, followed by the ID if the name is ambiguous. Older tables are shown by ID. An unknown player
-or currency gives an empty result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
+Totals cover the whole period even with --limit, and a note on standard error reports any omitted rows. Tables are shown
+by name, followed by the ID if another table in the list has the same name. An unknown player or currency gives an empty
+result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
 
 Exit codes:
 * 0: the output is complete, even if it is empty, lists suspects, or was cut short by --limit or by `head`.

@@ -1,10 +1,8 @@
 //! Reports on individual players: `report results`, `report sessions` and `report pair`.
 
-use uuid::Uuid;
-
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
 use crate::cli::args::parse_player;
-use crate::cli::office::names::TableNames;
+use crate::cli::office::names::resolve_table_id;
 use crate::engine::PlayerId;
 use crate::lists::reports;
 use crate::pb;
@@ -30,14 +28,12 @@ pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArg
     let currency = scope.currency.name().to_owned();
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
-    let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
 
     let has_period = period.from.is_some() || period.until.is_some();
     let layout = scope
         .list_layout(&format!("Sessions of {player}"), &period, report.coverage)
         .with_note(has_period.then_some(WHOLE_SESSIONS_NOTE))
-        .with_player_hints(&[player])
-        .with_table_names(names);
+        .with_player_hints(&[player]);
     layout.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
 }
 
@@ -70,13 +66,11 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.hand_limit()).await?;
-    let names = TableNames::read_newest(&service, Some(scope.currency.name())).await?;
 
     let pair = report.pair.unwrap_or_default();
     let layout = scope
         .list_layout(&format!("Hands of {player} and {other}"), &period, report.coverage)
         .with_player_hints(&[player, other])
-        .with_table_names(names)
         .with_json_field("player_id", pair.player_id)
         .with_json_field("other_player_id", pair.other_player_id)
         .with_total("hand_count", "Shared hands", pair.hand_count)
@@ -103,14 +97,7 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
 
     let currency = scope.currency.name();
     let id = match table.as_deref() {
-        Some(text) => {
-            if let Ok(id) = Uuid::try_parse(text) {
-                Some(id.to_string())
-            } else {
-                let names = TableNames::read_all(&service, (!currency.is_empty()).then_some(currency)).await?;
-                Some(names.find_id_by_name(text)?)
-            }
-        }
+        Some(text) => Some(resolve_table_id(&service, text, (!currency.is_empty()).then_some(currency)).await?),
         None => None,
     };
 

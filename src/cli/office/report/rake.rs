@@ -2,7 +2,6 @@
 
 use super::scope::ScopeArgs;
 use crate::cli::args::zone;
-use crate::cli::office::names::TableNames;
 use crate::lists::reports;
 use crate::pb;
 
@@ -43,13 +42,10 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
     };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
 
-    let mut layout = scope
+    let layout = scope
         .list_layout(subject, &period, report.coverage)
         .with_total("hand_count", "Hands in the period", report.hand_count)
         .with_total("total_rake", "Rake in the period", report.total_rake)
         .with_total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);
-    if *by == Grouping::Table {
-        layout = layout.with_table_names(TableNames::read_newest(&service, Some(scope.currency.name())).await?);
-    }
     layout.print(scope.list.format(), columns, pages, Ok).await
 }

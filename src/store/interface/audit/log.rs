@@ -95,8 +95,11 @@ pub trait LogAudit: Send + Sync {
     /// Sums the chips of each currency, from one snapshot. The keys are the raw stored currency names.
     async fn chip_totals_by_currency(&self) -> Result<BTreeMap<String, Total>, StoreError>;
 
-    /// Reads the audited columns of a table, or returns `None` if the table does not exist.
-    async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError>;
+    /// Counts all tables, hands and wallets.
+    async fn count_streams(&self) -> Result<u64, StoreError>;
+
+    /// Reads the audited columns of those of `tables` that exist, in any order.
+    async fn table_columns(&self, tables: &[TableId]) -> Result<Vec<(TableId, TableColumns)>, StoreError>;
 
     /// Lists the audited columns of a table's hands, ordered by number and ID, starting after `after`.
     async fn hand_columns(

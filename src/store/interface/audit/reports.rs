@@ -5,13 +5,16 @@ use async_trait::async_trait;
 use crate::engine::{Currency, PlayerId};
 use crate::store::interface::error::StoreError;
 use crate::store::interface::log::to_bigint;
-use crate::store::interface::reports::{HandRow, SeatRow, Stamp, Sum, SumKey, rows};
+use crate::store::interface::reports::{HandRow, SeatRow, Stamp, Subtotal, Sum, SumKey, TotalKey, rows};
 
 /// Reads pages of report rows, ordered by primary key.
 #[async_trait]
 pub trait ReportAudit: Send + Sync {
-    /// Reads a page of sums, and the number of log entries that they cover.
+    /// Reads a page of the table that `after` belongs to, and the number of log entries that its sums cover.
     async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError>;
+
+    /// Reads a page of deck openings, starting at the log index `first`.
+    async fn stored_openings(&self, first: i64, limit: u32) -> Result<Vec<StoredOpening>, StoreError>;
 
     /// Reads a page of hand rows, starting at the log index `first`.
     async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError>;
@@ -20,22 +23,24 @@ pub trait ReportAudit: Send + Sync {
     async fn stored_seats(&self, first: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError>;
 }
 
-/// The primary key of `report_rake`. The derived `Ord` matches the database's sort order.
+/// The primary key of a stored sum. Within a table, the derived `Ord` matches the database's sort order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct SumId {
-    pub currency: String,
-    pub kind: i64,
-    /// An integer rather than a `bool`, so that an audit can detect other values. SQLite can store any number here, and
-    /// reports skip a row whose value is not 0 or 1.
-    pub is_day: i64,
-    pub start: i64,
-    pub name: String,
+pub enum SumId {
+    /// A key of `report_rake`. `is_day` is an integer, so that an audit can detect values other than 0 and 1. SQLite
+    /// can store any number there, and reports skip such a row.
+    Rake { currency: String, kind: i64, is_day: i64, start: i64, name: String },
+    /// A key of `report_totals`.
+    Total { currency: String, player: String, span: i64, start: i64, figure: i64 },
 }
 
 pub struct StoredSum {
     pub id: SumId,
-    pub sum: Sum,
+    /// For a row of `report_rake`, these are the rake and the number of hands.
+    pub subtotal: Subtotal,
 }
+
+/// The columns `n`, `table_id` and `table_seq` of `report_openings`.
+pub type StoredOpening = (i64, Vec<u8>, i64);
 
 #[derive(Clone, Hash)]
 pub struct StoredHand {
@@ -63,20 +68,26 @@ type HandColumns = (String, i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (String, String, i64, i64, Vec<u8>, i64, i64, i64);
 
 impl SumId {
-    /// A key that sorts before every row that a report can read.
-    pub const FIRST: SumId =
-        SumId { currency: String::new(), kind: i64::MIN, is_day: 0, start: 0, name: String::new() };
+    /// For each table, a key that sorts before every row that a report can read.
+    pub const FIRST: [SumId; 2] = [
+        SumId::Rake { currency: String::new(), kind: i64::MIN, is_day: 0, start: 0, name: String::new() },
+        SumId::Total { currency: String::new(), player: String::new(), span: i64::MIN, start: 0, figure: 0 },
+    ];
 }
 
-impl From<SumKey> for SumId {
-    fn from(SumKey { currency, scope, is_day, start, name }: SumKey) -> SumId {
-        SumId {
-            currency: currency.as_str().to_owned(),
-            kind: scope as i64,
-            is_day: is_day.into(),
-            start: start.0,
-            name,
-        }
+impl From<(SumKey, Sum)> for StoredSum {
+    fn from((SumKey { currency, scope, is_day, start, name }, sum): (SumKey, Sum)) -> StoredSum {
+        let currency = currency.as_str().to_owned();
+        let id = SumId::Rake { currency, kind: scope as i64, is_day: is_day.into(), start: start.0, name };
+        StoredSum { id, subtotal: Subtotal { amount: sum.rake, entries: sum.hands } }
+    }
+}
+
+impl From<(TotalKey, Subtotal)> for StoredSum {
+    fn from((TotalKey { currency, player, span, start, figure }, subtotal): (TotalKey, Subtotal)) -> StoredSum {
+        let currency = currency.as_str().to_owned();
+        let id = SumId::Total { currency, player, span: span as i64, start: start.0, figure: figure as i64 };
+        StoredSum { id, subtotal }
     }
 }
 
@@ -119,6 +130,13 @@ impl StoredSeat {
 
     pub fn new((currency, player, index, at, table, table_seq, kind, chips): SeatColumns) -> StoredSeat {
         StoredSeat { currency, player, index, at, rest: (table, table_seq, kind, chips) }
+    }
+
+    /// Decodes the row, or returns `None` if no dealer could have stored it.
+    pub fn decode(&self) -> Option<(Currency, PlayerId, SeatRow)> {
+        let (table, table_seq, kind, chips) = self.rest.clone();
+        let row = rows::decode_seats(vec![(self.index, self.at, table, table_seq, kind, chips)]).ok()?.pop()?;
+        Some((Currency::new(&self.currency)?, PlayerId::new(&self.player)?, row))
     }
 
     /// Returns the key of `row`, or else the lowest possible key.

@@ -1,18 +1,22 @@
-//! Storage for reports. Migration 11 documents the tables.
+//! Storage for reports. Migrations 11 and 27 document the tables.
 
+mod batch;
 pub(in crate::store) mod rows;
 mod slice;
+mod totals;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
+pub use batch::Batch;
 pub use slice::{Selection, Slice};
+pub use totals::{ALL_PLAYERS, Figure, Span, Subtotal, TotalKey, Totals, TotalsQuery};
 
 use super::error::StoreError;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
-use crate::ledger::{HandId, Purpose, Seq, TableId, WalletKey};
+use crate::ledger::{HandId, Seq, TableId};
 
 /// The position in the log up to which the reports are complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -66,6 +70,15 @@ pub enum SeatChange {
 }
 
 impl SeatChange {
+    /// Returns how the number of the player's seats changes.
+    pub(crate) const fn seats_gained(self) -> i128 {
+        match self {
+            SeatChange::Taken => 1,
+            SeatChange::ChipsAdded => 0,
+            SeatChange::Left => -1,
+        }
+    }
+
     fn from_kind(kind: i64) -> Result<SeatChange, StoreError> {
         let changes = [SeatChange::Taken, SeatChange::ChipsAdded, SeatChange::Left];
         changes.into_iter().find(|change| *change as i64 == kind).ok_or_else(damaged_row_error)
@@ -136,17 +149,15 @@ pub struct Sums {
     pub by_name: BTreeMap<String, Sum>,
 }
 
-/// The rows and sums that a range of consecutive log entries adds to the reports.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Batch {
-    /// The new hand rows.
-    pub hands: Vec<(Currency, HandRow)>,
-    /// The new seat rows.
-    pub seats: Vec<(Currency, PlayerId, SeatRow)>,
-    /// The amount to add to each sum.
-    pub sums: BTreeMap<SumKey, Sum>,
-    /// The number of entries that could not be read.
-    pub unreadable: u64,
+/// A table record that opened a deck.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct OpeningRow {
+    /// The index of the record's entry in the log.
+    pub index: u64,
+    /// The ID of the table.
+    pub table: TableId,
+    /// The sequence number of the record.
+    pub seq: Seq,
 }
 
 /// A table and a range of sequence numbers. Selects the hands that were dealt while the table's latest record was in
@@ -177,48 +188,6 @@ impl Books {
         let held = self.in_wallets + self.in_house_wallet + self.at_seats + self.uncollected_rake;
         self.deposits - self.withdrawals - held
     }
-}
-
-/// A query for the sums of all transfers up to the end of a period.
-#[derive(Clone, Debug)]
-pub struct TransferSumQuery {
-    pub(crate) currency: Currency,
-    /// If set, only the transfers of the wallet with this key are summed.
-    pub(crate) wallet: Option<WalletKey>,
-    pub(crate) period: Range<Micros>,
-    /// The length, in microseconds, of the intervals by which the period's transfers are grouped.
-    pub(crate) interval: i64,
-}
-
-/// The sum of the transfers of one kind in one interval.
-#[derive(Clone, Copy, Debug)]
-pub struct TransferSum {
-    /// The start of the interval, or `None` for the time before the period.
-    pub(crate) start: Option<Micros>,
-    pub(crate) counterpart: Counterpart,
-    pub(crate) is_house: bool,
-    /// The chips that the wallets gained. Within the period, gains and losses are in separate sums.
-    pub(crate) gain: i128,
-}
-
-/// The sums of one wallet's transfers.
-#[derive(Clone, Debug)]
-pub struct WalletSum {
-    pub(crate) player: String,
-    /// The chips that the wallet gained from all transfers.
-    pub(crate) gain: i128,
-    /// The cash-outs minus the buy-ins.
-    pub(crate) gain_from_seats: i128,
-}
-
-/// The side of a transfer that is not the wallet.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Counterpart {
-    Outside,
-    /// The other side of a payment from the house.
-    OtherWallet(Purpose),
-    Seat,
-    UncollectedRake,
 }
 
 /// Reads and updates a database's reports.
@@ -265,8 +234,23 @@ pub trait ReportStore: Send + Sync {
         limit: u32,
     ) -> Result<Vec<HandRow>, StoreError>;
 
-    /// Lists all changes to a player's seats, in log order.
-    async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError>;
+    /// Lists the changes to a player's seats whose log index is below `before`, newest first.
+    async fn seat_changes(
+        &self,
+        currency: &Currency,
+        player: &PlayerId,
+        before: u64,
+        limit: u32,
+    ) -> Result<Vec<SeatRow>, StoreError>;
+
+    /// Lists deck openings, newest first. `positions` are sequence numbers if `table` is set, and otherwise log
+    /// indexes.
+    async fn deck_openings(
+        &self,
+        table: Option<TableId>,
+        positions: Range<u64>,
+        limit: u32,
+    ) -> Result<Vec<OpeningRow>, StoreError>;
 
     /// Reads a few thousand hands and seat changes. `first` is [`Selection::first_key`], or the previous slice's
     /// `next`.
@@ -283,11 +267,8 @@ pub trait ReportStore: Send + Sync {
     /// that have a wallet, a payment or a table.
     async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError>;
 
-    /// Sums the stored transfers.
-    async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError>;
-
-    /// Sums each wallet's transfers that were stored before `end`.
-    async fn sum_transfers_by_wallet(&self, currency: &Currency, end: Micros) -> Result<Vec<WalletSum>, StoreError>;
+    /// Reads stored totals.
+    async fn read_totals(&self, query: &TotalsQuery) -> Result<Totals, StoreError>;
 
     /// On a standby, returns the time of its last replayed commit, or time 0 if it knows none. Returns `None` on a
     /// primary.

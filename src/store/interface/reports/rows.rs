@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::{Books, Counterpart, Cursor, HandRow, SeatChange, SeatRow, Stamp, Sum, Sums, TransferSum, WalletSum};
-use crate::engine::Micros;
+use super::{
+    Books, Cursor, Figure, HandRow, OpeningRow, SeatChange, SeatRow, Span, Stamp, Subtotal, Sum, Sums, TotalKey,
+    Totals, damaged_row_error, saturating_i64,
+};
+use crate::engine::{Currency, Micros};
 use crate::evidence::{Head, TreeHash};
-use crate::ledger::{HandId, Purpose, Seq, TableId};
+use crate::ledger::{HandId, Seq, TableId};
 use crate::store::interface::error::StoreError;
 
 pub const CURSOR: &str = "SELECT version, generation, size, root, unreadable FROM report_cursor";
@@ -20,13 +23,24 @@ pub const HANDS_BY_TIME: &str = "SELECT n, at, table_id, table_seq, hand, number
 pub const HANDS_BY_INDEX: &str = "SELECT n, at, table_id, table_seq, hand, number, facts FROM report_hands \
                                   WHERE currency || '' = $1 AND n >= $2 AND n < $3";
 pub const SEATS: &str = "SELECT n, at, table_id, table_seq, kind, chips FROM report_seats \
-                         WHERE currency = $1 AND player = $2 ORDER BY n";
+                         WHERE currency = $1 AND player = $2 AND n < $3 ORDER BY n DESC LIMIT $4";
+
+/// Returns the query for deck openings. Its parameters are the table, the first position, the end and the limit.
+pub const fn openings_sql(has_table: bool) -> &'static str {
+    if has_table {
+        "SELECT n, table_id, table_seq FROM report_openings \
+         WHERE table_id = $1 AND table_seq >= $2 AND table_seq < $3 ORDER BY table_seq DESC LIMIT $4"
+    } else {
+        "SELECT n, table_id, table_seq FROM report_openings WHERE n >= $2 AND n < $3 ORDER BY n DESC LIMIT $4"
+    }
+}
+
+const BILLION: i128 = 1_000_000_000;
 
 type CursorColumns = (i64, i64, i64, Vec<u8>, i64);
 type HandColumns = (i64, i64, Vec<u8>, i64, Vec<u8>, i64, Vec<u8>);
 type SeatColumns = (i64, i64, Vec<u8>, i64, i64, i64);
-type TransferSumColumns = (Option<i64>, Option<bool>, Option<i64>, bool, i64, i64);
-type WalletSumColumns = (String, i64, i64, i64, i64);
+type TotalColumns = (Option<String>, i64, i64, i64, i64, i64, i64);
 
 pub fn decode_cursor(mut rows: Vec<CursorColumns>) -> Result<Cursor, StoreError> {
     let missing = || StoreError::Corrupt("the row of report_cursor is missing".to_owned());
@@ -91,23 +105,41 @@ pub fn decode_books(rows: Vec<(String, String, i64, i64)>) -> BTreeMap<String, B
     by_currency
 }
 
-pub fn decode_transfer_sum((start, is_seat, purpose, is_house, high, low): TransferSumColumns) -> TransferSum {
-    let counterpart = match is_seat {
-        None => purpose.and_then(Purpose::from_code).map_or(Counterpart::Outside, Counterpart::OtherWallet),
-        Some(true) => Counterpart::Seat,
-        Some(false) => Counterpart::UncollectedRake,
+pub fn decode_openings(rows: Vec<(i64, Vec<u8>, i64)>) -> Result<Vec<OpeningRow>, StoreError> {
+    let opening = |(index, table, seq)| {
+        let Stamp { index, table, table_seq, .. } = decode_stamp(index, 0, table, seq)?;
+        Ok(OpeningRow { index, table, seq: table_seq })
     };
-    TransferSum { start: start.map(Micros), counterpart, is_house, gain: combine_split_sum(high, low) }
+    rows.into_iter().map(opening).collect()
 }
 
-pub fn decode_wallet_sum((player, high, low, seats_high, seats_low): WalletSumColumns) -> WalletSum {
-    WalletSum { player, gain: combine_split_sum(high, low), gain_from_seats: combine_split_sum(seats_high, seats_low) }
+/// Decodes totals. The row without a player has the cursor's size and its number of unreadable entries.
+pub fn decode_totals(currency: &Currency, rows: Vec<TotalColumns>) -> Result<Totals, StoreError> {
+    let mut totals = Totals::default();
+    for (player, span, start, figure, billions, units, entries) in rows {
+        let Some(player) = player else {
+            (totals.size, totals.unreadable) = (span.unsigned_abs(), start.unsigned_abs());
+            continue;
+        };
+        let span = Span::ALL.into_iter().find(|known| *known as i64 == span);
+        let figure = Figure::ALL.into_iter().find(|known| *known as i64 == figure);
+        let (span, figure) = span.zip(figure).ok_or_else(damaged_row_error)?;
+
+        let key = TotalKey { currency: currency.clone(), player, span, start: Micros(start), figure };
+        totals.rows.push((key, Subtotal { amount: combine_split_sum(billions, units), entries }));
+    }
+    Ok(totals)
+}
+
+/// Splits a batch's amount into the columns `billions` and `units`.
+pub fn split_sum(amount: i128) -> [i64; 2] {
+    [amount / BILLION, amount % BILLION].map(saturating_i64)
 }
 
 /// Recombines a split sum. A sum can exceed 2^63, so the queries divide each amount by 10^9 and sum the quotients and
 /// remainders separately.
-fn combine_split_sum(quotients: i64, remainders: i64) -> i128 {
-    i128::from(quotients) * 1_000_000_000 + i128::from(remainders)
+pub fn combine_split_sum(quotients: i64, remainders: i64) -> i128 {
+    i128::from(quotients) * BILLION + i128::from(remainders)
 }
 
 fn decode_stamp(index: i64, at: i64, table: Vec<u8>, seq: i64) -> Result<Stamp, StoreError> {
@@ -117,5 +149,5 @@ fn decode_stamp(index: i64, at: i64, table: Vec<u8>, seq: i64) -> Result<Stamp, 
 }
 
 fn decode_id(bytes: Vec<u8>) -> Result<[u8; 16], StoreError> {
-    bytes.try_into().map_err(|_| super::damaged_row_error())
+    bytes.try_into().map_err(|_| damaged_row_error())
 }

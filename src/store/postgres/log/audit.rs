@@ -15,7 +15,7 @@ use crate::store::postgres::PostgresStore;
 use crate::store::postgres::read::audit;
 use crate::store::postgres::values::uuid;
 use crate::store::shared::log::decode_leaves;
-use crate::store::shared::log_audit::{ENDS_FROM, decode_known_leaves};
+use crate::store::shared::log_audit::{COUNT_STREAMS, ENDS_FROM, decode_count, decode_known_leaves, split_off_tables};
 
 const LEAVES_BY_KEY: &str = "SELECT n, leaf FROM tlog_leaves WHERE razz_leaf_key(leaf) >= $1 AND razz_leaf_key(leaf) < \
                       $2 ORDER BY razz_leaf_key(leaf) LIMIT $3";
@@ -66,8 +66,13 @@ impl LogAudit for PostgresStore {
         rows.into_iter().map(|row| Ok((row.0.clone(), audit::decode_total(row)?))).collect()
     }
 
-    async fn table_columns(&self, table: TableId) -> Result<Option<TableColumns>, StoreError> {
-        Ok(self.shares.lists.read(|| audit::table_columns_query(table)).await?.pop())
+    async fn count_streams(&self) -> Result<u64, StoreError> {
+        Ok(decode_count(&self.shares.lists.scan_table(query_as(COUNT_STREAMS)).await?))
+    }
+
+    async fn table_columns(&self, tables: &[TableId]) -> Result<Vec<(TableId, TableColumns)>, StoreError> {
+        let query = || query_as(include_str!("../read/sql/table_columns.sql")).bind(audit::table_uuids(tables));
+        Ok(split_off_tables(self.shares.lists.read(query).await?))
     }
 
     async fn hand_columns(

@@ -3,9 +3,9 @@
 WITH on_tables (privilege, names) AS (VALUES
     ('SELECT', '_sqlx_migrations tables table_records hand_records hands hand_players wallets wallet_records deck_keys '
         'tlog_queue tlog_leaves tlog_hashes tlog_head webhooks report_cursor report_hands report_seats report_rake '
-        'staff_records pending_suspensions tournament_clocks stamps platform_lease'),
+        'staff_records pending_suspensions tournament_clocks stamps platform_lease report_totals report_openings'),
     ('INSERT', 'tlog_hashes webhooks report_hands report_seats report_rake pending_suspensions tournament_clocks '
-        'stamps platform_lease'),
+        'stamps platform_lease report_totals report_openings'),
     ('DELETE', 'pending_suspensions stamps'),
     ('UPDATE', 'webhooks tournament_clocks platform_lease')
 ), on_columns (privilege, relation, names) AS (VALUES
@@ -20,7 +20,8 @@ WITH on_tables (privilege, names) AS (VALUES
     ('INSERT', 'staff_records', 'number kind subject reason caller request_id request_hash case_id case_kind'),
     ('UPDATE', 'tlog_head', 'size root checkpoint'),
     ('UPDATE', 'report_cursor', 'size root unreadable'),
-    ('UPDATE', 'report_rake', 'rake hands')
+    ('UPDATE', 'report_rake', 'rake hands'),
+    ('UPDATE', 'report_totals', 'billions units entries')
 ), on_functions (name, is_for_dealers) AS (VALUES
     ('razz_move_chips()', false), ('razz_check_hand()', false), ('razz_refuse()', false), ('razz_queue_leaf()', false),
     ('razz_make_months(integer)', true), ('razz_tlog_append(integer)', true),

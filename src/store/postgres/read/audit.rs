@@ -1,12 +1,13 @@
 //! The queries that audits run, and the decoding of their rows.
 
+use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
 use super::row;
 use crate::ledger::{HandId, PlayerResult, Seq, TableId};
 use crate::record::Micros;
 use crate::store::interface::{
-    AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, TableColumns, Total,
+    AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, Total,
 };
 use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::postgres::values::{
@@ -16,11 +17,15 @@ use crate::store::postgres::values::{
 /// A table record's sequence number, hash, bytes, timestamp, actor and request ID.
 pub(crate) type TableRecordRow = (i32, Vec<u8>, Vec<u8>, i64, String, String);
 
+/// The columns of a [`TableRecordRow`].
+pub(crate) const TABLE_RECORD_COLUMNS: &str =
+    "seq, hash, bytes, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint, actor, request_id";
+
 pub(crate) fn table_records_query(table: TableId, after: Seq, limit: u32) -> TypedQuery<TableRecordRow> {
-    let sql = "SELECT seq, hash, bytes, (least(greatest(extract(epoch FROM stored_at), -1), 1e12) * 1000000)::bigint, \
-                   actor, request_id \
-               FROM table_records WHERE table_id = $1 AND seq > $2 ORDER BY seq LIMIT $3";
-    sqlx::query_as(sql).bind(uuid(table.0)).bind(to_i32(after.0)).bind(i64::from(limit))
+    let sql = format!(
+        "SELECT {TABLE_RECORD_COLUMNS} FROM table_records WHERE table_id = $1 AND seq > $2 ORDER BY seq LIMIT $3"
+    );
+    sqlx::query_as(AssertSqlSafe(sql)).bind(uuid(table.0)).bind(to_i32(after.0)).bind(i64::from(limit))
 }
 
 pub(crate) fn decode_table_record(
@@ -203,11 +208,16 @@ pub(crate) fn decode_total((_, deposited, in_wallets, at_tables): TotalRow) -> R
     Ok(Total { deposited: sum(deposited)?, in_wallets: sum(in_wallets)?, at_tables: sum(at_tables)? })
 }
 
-pub(crate) fn table_columns_query(table: TableId) -> TypedQuery<TableColumns> {
-    sqlx::query_as(include_str!("sql/table_columns.sql")).bind(uuid(table.0))
+pub(crate) fn table_uuids(tables: &[TableId]) -> Vec<Uuid> {
+    tables.iter().map(|table| uuid(table.0)).collect()
 }
 
 pub(crate) fn hand_columns_query(table: TableId, (number, hand): (i64, HandId), limit: u32) -> TypedQuery<HandColumns> {
-    let query = sqlx::query_as(include_str!("sql/hand_columns.sql")).bind(uuid(table.0));
-    query.bind(number).bind(uuid(hand.0)).bind(i64::from(limit))
+    let query = sqlx::query_as(hand_columns_sql("table_id = $1 AND number >= $3 AND (number > $3 OR hand > $4)"));
+    query.bind(uuid(table.0)).bind(i64::from(limit)).bind(number).bind(uuid(hand.0))
+}
+
+/// Returns the query for the audited columns of the hands that meet a condition. `$2` is the limit.
+pub(crate) fn hand_columns_sql(hands: &'static str) -> AssertSqlSafe<String> {
+    AssertSqlSafe(format!(include_str!("sql/hand_columns.sql"), hands = hands))
 }

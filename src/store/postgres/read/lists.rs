@@ -3,6 +3,7 @@
 use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
+use super::audit::table_uuids;
 use super::row;
 use super::state::decode_last_record;
 use crate::engine::Chips;
@@ -49,6 +50,7 @@ pub(crate) fn lobby_query(filter: &LobbyFilter, before: Option<(Micros, TableId)
         .bind(i64::from(limit))
         .bind(filter.currencies.single_currency().map(|currency| currency.as_str().to_owned()))
         .bind(filter.viewer.as_ref().map(|player| player.as_str().to_owned()))
+        .bind((!filter.tables.is_empty()).then(|| table_uuids(&filter.tables)))
 }
 
 impl LobbyRow {
@@ -108,7 +110,7 @@ impl TransferRow {
     }
 
     fn decode_transfer(&self) -> Result<Transfer, StoreError> {
-        // The books sum the columns themselves, so only one set of values may decode to each transfer.
+        // The current books sum the columns themselves, so only one set of values may decode to each transfer.
         let invalid = |what: &str| Err(StoreError::Corrupt(format!("transfer {} has {what}", self.seq)));
         let gains = self.amount > 0;
         let kind = match (self.table_id, self.table_seq, self.seat) {

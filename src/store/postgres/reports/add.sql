@@ -16,5 +16,14 @@ WITH moved AS (
     ON CONFLICT (currency, kind, is_day, start, name) DO UPDATE
     SET rake = least(stored.rake, 9223372036854775807 - excluded.rake) + excluded.rake,
         hands = stored.hands + excluded.hands
+), new_totals AS (
+    INSERT INTO report_totals AS stored (currency, player, span, start, figure, billions, units, entries)
+    SELECT added.* FROM moved, unnest($29, $30, $31, $32, $33, $34, $35, $36) AS added
+    ON CONFLICT (currency, player, span, start, figure) DO UPDATE
+    SET billions = stored.billions + excluded.billions, units = stored.units + excluded.units,
+        entries = stored.entries + excluded.entries
+), new_openings AS (
+    INSERT INTO report_openings (n, table_id, table_seq)
+    SELECT added.* FROM moved, unnest($37, $38, $39) AS added
 )
 SELECT size FROM moved

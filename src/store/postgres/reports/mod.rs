@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
+use sqlx::query_as;
 use sqlx::types::Uuid;
-use sqlx::{AssertSqlSafe, query_as};
 
 use super::PostgresStore;
 use super::error::Refusal;
@@ -19,8 +19,8 @@ use crate::ledger::TableId;
 use crate::store::interface::StoreError;
 use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
-    TransferSumQuery, WalletSum, rows, saturating_i64,
+    Batch, Books, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange,
+    Totals, TotalsQuery, rows, saturating_i64,
 };
 
 #[async_trait]
@@ -103,13 +103,37 @@ impl ReportStore for PostgresStore {
         rows::decode_hands(self.shares.reports.read(query).await?)
     }
 
-    async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
-        rows::decode_seats(
-            self.shares
-                .reports
-                .read(|| query_as(rows::SEATS).bind(currency.to_string()).bind(player.to_string()))
-                .await?,
-        )
+    async fn seat_changes(
+        &self,
+        currency: &Currency,
+        player: &PlayerId,
+        before: u64,
+        limit: u32,
+    ) -> Result<Vec<SeatRow>, StoreError> {
+        let query = || {
+            query_as(rows::SEATS)
+                .bind(currency.to_string())
+                .bind(player.to_string())
+                .bind(to_bigint(before))
+                .bind(i64::from(limit))
+        };
+        rows::decode_seats(self.shares.reports.read_in_index_order(query).await?)
+    }
+
+    async fn deck_openings(
+        &self,
+        table: Option<TableId>,
+        positions: Range<u64>,
+        limit: u32,
+    ) -> Result<Vec<OpeningRow>, StoreError> {
+        let query = || {
+            query_as(rows::openings_sql(table.is_some()))
+                .bind(table.map(|table| table.0.to_vec()))
+                .bind(to_bigint(positions.start))
+                .bind(to_bigint(positions.end))
+                .bind(i64::from(limit))
+        };
+        rows::decode_openings(self.shares.lists.read(query).await?)
     }
 
     async fn read_selection_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
@@ -157,23 +181,15 @@ impl ReportStore for PostgresStore {
         Ok(tables.into_iter().map(|(id, rake)| (TableId(id.into_bytes()), rake)).collect())
     }
 
-    async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError> {
-        let wallets = if query.wallet.is_some() { "player = $2" } else { "split_part(player, ' ', 2) = $1" };
-        let sums = query_as(AssertSqlSafe(format!(include_str!("transfer_sums.sql"), wallets = wallets)))
+    async fn read_totals(&self, query: &TotalsQuery) -> Result<Totals, StoreError> {
+        let totals = query_as(include_str!("totals.sql"))
             .bind(query.currency.to_string())
-            .bind(query.wallet.as_ref().map(|key| key.as_str().to_owned()))
-            .bind(query.period.start.0)
-            .bind(query.period.end.0)
-            .bind(query.interval);
-
-        let pool = &self.shares.reports;
-        let sums = if query.wallet.is_some() { pool.run_slow_read(sums).await } else { pool.scan_table(sums).await };
-        Ok(sums?.into_iter().map(rows::decode_transfer_sum).collect())
-    }
-
-    async fn sum_transfers_by_wallet(&self, currency: &Currency, end: Micros) -> Result<Vec<WalletSum>, StoreError> {
-        let sums = query_as(include_str!("wallet_sums.sql")).bind(currency.to_string()).bind(end.0);
-        Ok(self.shares.reports.scan_table(sums).await?.into_iter().map(rows::decode_wallet_sum).collect())
+            .bind(collect_column(&query.ranges, |(span, _)| *span as i64))
+            .bind(collect_column(&query.ranges, |(_, times)| times.start.0))
+            .bind(collect_column(&query.ranges, |(_, times)| times.end.0))
+            .bind(query.by_quarter_hour)
+            .bind(query.players.clone());
+        rows::decode_totals(&query.currency, self.shares.reports.run_slow_read(totals).await?)
     }
 
     async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
@@ -191,7 +207,8 @@ impl ReportStore for PostgresStore {
 }
 
 fn build_batch_insert_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuery<(i64,)> {
-    let Batch { hands, seats, sums, unreadable } = batch;
+    let Batch { hands, seats, openings, unreadable, .. } = batch;
+    let (sums, totals) = (batch.all_sums(), batch.all_totals());
     let query = query_as(include_str!("add.sql"))
         .bind(from.generation)
         .bind(to_bigint(from.head.size))
@@ -217,6 +234,17 @@ fn build_batch_insert_query(from: &Cursor, to: Head, batch: &Batch) -> TypedQuer
         .bind(collect_column(sums.keys(), |key| key.name.clone()))
         .bind(collect_column(sums.values(), |sum| saturating_i64(sum.rake)))
         .bind(collect_column(sums.values(), |sum| sum.hands))
+        .bind(collect_column(totals.keys(), |key| key.currency.to_string()))
+        .bind(collect_column(totals.keys(), |key| key.player.clone()))
+        .bind(collect_column(totals.keys(), |key| key.span as i64))
+        .bind(collect_column(totals.keys(), |key| key.start.0))
+        .bind(collect_column(totals.keys(), |key| key.figure as i64))
+        .bind(collect_column(totals.values(), |total| rows::split_sum(total.amount)[0]))
+        .bind(collect_column(totals.values(), |total| rows::split_sum(total.amount)[1]))
+        .bind(collect_column(totals.values(), |total| total.entries))
+        .bind(collect_column(openings, |row| to_bigint(row.index)))
+        .bind(collect_column(openings, |row| row.table.0.to_vec()))
+        .bind(collect_column(openings, |row| to_bigint(row.seq.0)))
 }
 
 fn bind_stamps(query: TypedQuery<(i64,)>, stamps: &[Stamp]) -> TypedQuery<(i64,)> {

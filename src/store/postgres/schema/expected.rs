@@ -22,6 +22,7 @@ pub(super) const TABLES: &[(&str, &str)] = &[
         "n bigint, at bigint, table_seq bigint, number bigint, table_id bytea, hand bytea, \
          currency text COLLATE \"C\", facts bytea",
     ),
+    ("report_openings", "n bigint, table_seq bigint, table_id bytea"),
     (
         "report_rake",
         "currency text COLLATE \"C\", kind bigint, is_day boolean, start bigint, name text COLLATE \"C\", \
@@ -31,6 +32,11 @@ pub(super) const TABLES: &[(&str, &str)] = &[
         "report_seats",
         "currency text COLLATE \"C\", player text COLLATE \"C\", n bigint, at bigint, table_id bytea, \
          table_seq bigint, kind bigint, chips bigint",
+    ),
+    (
+        "report_totals",
+        "currency text COLLATE \"C\", player text COLLATE \"C\", span bigint, start bigint, figure bigint, \
+         billions bigint, units bigint, entries bigint",
     ),
     (
         "staff_records",
@@ -83,8 +89,10 @@ pub(super) const KEYS: &[Key] = &[
     primary("platform_lease", "only_row"),
     primary("report_cursor", "only_row"),
     primary("report_hands", "n"),
+    primary("report_openings", "n"),
     primary("report_rake", "currency, kind, is_day, start, name"),
     primary("report_seats", "currency, player, n"),
+    primary("report_totals", "currency, player, span, start, figure"),
     primary("staff_records", "number"),
     primary("table_records", "table_id, seq"),
     primary("tables", "id"),

@@ -18,8 +18,8 @@ use crate::ledger::TableId;
 use crate::store::interface::StoreError;
 use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{
-    Batch, Books, Cursor, HandRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange, TransferSum,
-    TransferSumQuery, WalletSum, rows, saturating_i64,
+    Batch, Books, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange,
+    Totals, TotalsQuery, rows, saturating_i64,
 };
 
 const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
@@ -33,6 +33,14 @@ const ADD_SUMS: &str = "INSERT INTO report_rake (currency, kind, is_day, start, 
                         FROM json_each(?) WHERE true \
                         ON CONFLICT DO UPDATE SET hands = hands + excluded.hands, \
                             rake = min(rake, 9223372036854775807 - excluded.rake) + excluded.rake";
+const ADD_TOTALS: &str = "\
+    INSERT INTO report_totals (currency, player, span, start, figure, billions, units, entries) \
+    SELECT value->>0, value->>1, value->>2, value->>3, value->>4, value->>5, value->>6, value->>7 \
+    FROM json_each(?) WHERE true \
+    ON CONFLICT DO UPDATE SET billions = billions + excluded.billions, units = units + excluded.units, \
+        entries = entries + excluded.entries";
+const ADD_OPENINGS: &str = "INSERT INTO report_openings (n, table_id, table_seq) \
+                            SELECT value->>0, unhex(value->>1), value->>2 FROM json_each(?)";
 
 #[async_trait]
 impl ReportStore for SqliteStore {
@@ -105,10 +113,26 @@ impl ReportStore for SqliteStore {
         rows::decode_hands(self.run_slow_read(query).await?)
     }
 
-    async fn seat_changes(&self, currency: &Currency, player: &PlayerId) -> Result<Vec<SeatRow>, StoreError> {
-        rows::decode_seats(
-            self.run_slow_read(query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str())).await?,
-        )
+    async fn seat_changes(
+        &self,
+        currency: &Currency,
+        player: &PlayerId,
+        before: u64,
+        limit: u32,
+    ) -> Result<Vec<SeatRow>, StoreError> {
+        let query = query_as(rows::SEATS).bind(currency.as_str()).bind(player.as_str());
+        rows::decode_seats(self.run_slow_read(query.bind(to_bigint(before)).bind(limit)).await?)
+    }
+
+    async fn deck_openings(
+        &self,
+        table: Option<TableId>,
+        positions: Range<u64>,
+        limit: u32,
+    ) -> Result<Vec<OpeningRow>, StoreError> {
+        let query = query_as(rows::openings_sql(table.is_some())).bind(table);
+        let query = query.bind(to_bigint(positions.start)).bind(to_bigint(positions.end)).bind(limit);
+        rows::decode_openings(self.read_list_page(query).await?)
     }
 
     async fn read_selection_slice(&self, selection: &Selection, first: i64) -> Result<Slice, StoreError> {
@@ -143,22 +167,16 @@ impl ReportStore for SqliteStore {
         self.run_slow_read(query_as(rows::UNCOLLECTED).bind(currency.as_str())).await
     }
 
-    async fn sum_transfers(&self, query: &TransferSumQuery) -> Result<Vec<TransferSum>, StoreError> {
-        let wallets = if query.wallet.is_some() { "player = $2" } else { currency_condition(&query.currency) };
-        let sql = format!(include_str!("transfer_sums.sql"), wallets = wallets, purpose = self.purpose_sql().await?);
-        let sums = query_as(AssertSqlSafe(sql))
-            .bind(query.currency.to_string())
-            .bind(query.wallet.as_ref().map(|key| key.as_str().to_owned()))
-            .bind(query.period.start.0)
-            .bind(query.period.end.0)
-            .bind(query.interval);
-        Ok(self.run_slow_read(sums).await?.into_iter().map(rows::decode_transfer_sum).collect())
-    }
-
-    async fn sum_transfers_by_wallet(&self, currency: &Currency, end: Micros) -> Result<Vec<WalletSum>, StoreError> {
-        let sql = format!(include_str!("wallet_sums.sql"), wallets = currency_condition(currency));
-        let sums = query_as(AssertSqlSafe(sql)).bind(currency.as_str()).bind(end.0);
-        Ok(self.run_slow_read(sums).await?.into_iter().map(rows::decode_wallet_sum).collect())
+    async fn read_totals(&self, query: &TotalsQuery) -> Result<Totals, StoreError> {
+        let players =
+            if query.players.is_some() { "player IN (SELECT value FROM json_each($4))" } else { "+player <> ''" };
+        let ranges = query.ranges.iter().map(|(span, times)| json!([*span as i64, times.start.0, times.end.0]));
+        let totals = query_as(AssertSqlSafe(format!(include_str!("totals.sql"), players = players)))
+            .bind(query.currency.as_str())
+            .bind(json_array(ranges))
+            .bind(query.by_quarter_hour)
+            .bind(json!(query.players).to_string());
+        rows::decode_totals(&query.currency, self.run_slow_read(totals).await?)
     }
 
     async fn last_replayed_commit(&self) -> Result<Option<Micros>, StoreError> {
@@ -172,13 +190,8 @@ impl ReportStore for SqliteStore {
     }
 }
 
-/// Returns the SQL condition that the wallet key `player` has `currency`, which must be bound as `$1`.
-fn currency_condition(currency: &Currency) -> &'static str {
-    if currency.is_default() { "instr(player, ' ') = 0" } else { "substr(player, -1 - length($1)) = ' ' || $1" }
-}
-
 /// The insert statements for a batch, each with its rows as JSON.
-type Inserts = [(&'static str, String); 3];
+type Inserts = [(&'static str, String); 5];
 
 fn build_inserts(batch: &Batch) -> Inserts {
     let hands = batch.hands.iter().map(|(currency, row)| {
@@ -191,13 +204,25 @@ fn build_inserts(batch: &Batch) -> Inserts {
         let table = hex::encode(table.0);
         json!([index, at.0, table, table_seq.0, currency.as_str(), player.as_str(), row.change as i64, row.chips])
     });
-    let sums = batch.sums.iter().map(|(key, sum)| {
+    let sums = batch.all_sums().into_iter().map(|(key, sum)| {
         let scope = key.scope as i64;
         let rake = saturating_i64(sum.rake);
         json!([key.currency.as_str(), scope, key.is_day, key.start.0, key.name, rake, sum.hands])
     });
+    let totals = batch.all_totals().into_iter().map(|(key, total)| {
+        let [span, figure] = [key.span as i64, key.figure as i64];
+        let [billions, units] = rows::split_sum(total.amount);
+        json!([key.currency.as_str(), key.player, span, key.start.0, figure, billions, units, total.entries])
+    });
+    let openings = batch.openings.iter().map(|row| json!([row.index, hex::encode(row.table.0), row.seq.0]));
 
-    [(ADD_HANDS, json_array(hands)), (ADD_SEATS, json_array(seats)), (ADD_SUMS, json_array(sums))]
+    [
+        (ADD_HANDS, json_array(hands)),
+        (ADD_SEATS, json_array(seats)),
+        (ADD_SUMS, json_array(sums)),
+        (ADD_TOTALS, json_array(totals)),
+        (ADD_OPENINGS, json_array(openings)),
+    ]
 }
 
 fn json_array(rows: impl Iterator<Item = Value>) -> String {
@@ -231,7 +256,8 @@ async fn delete_reports(conn: &mut SqliteConnection, generation: i64, version: i
     let sql = "UPDATE report_cursor SET version = ?, generation = generation + 1, size = 0, root = x'', unreadable = 0 \
                WHERE generation = ?";
     if query(sql).bind(version).bind(generation).execute(&mut *transaction).await?.rows_affected() > 0 {
-        let sql = "DELETE FROM report_hands; DELETE FROM report_seats; DELETE FROM report_rake";
+        let sql = "DELETE FROM report_hands; DELETE FROM report_seats; DELETE FROM report_rake; \
+                   DELETE FROM report_totals; DELETE FROM report_openings";
         raw_sql(sql).execute(&mut *transaction).await?;
     }
     transaction.commit().await

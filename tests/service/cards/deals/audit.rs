@@ -3,7 +3,7 @@
 use razz_dealer::internal::dealer::{DealerError, OpenedHand, RequestContext, TableRequest};
 use razz_dealer::internal::engine::{Rejection, TableEvent};
 use razz_dealer::internal::fairness::{DeckSecret, Seed, seal};
-use razz_dealer::internal::store::SealedDeck;
+use razz_dealer::internal::store::{ResealedDeck, SealedDeck};
 use support::on_both_stores;
 use support::test_dealer::{TABLE, TestDb, TestDealer, context, context_with_id, sealing_key, settings};
 
@@ -80,7 +80,7 @@ async fn failed_deck_opening_is_not_recorded(db: &TestDb) {
     let store = db.owner_store().await;
     let own = store.decks(None, 1).await.expect("decks").remove(0);
     let other = SealedDeck { key_id: b"another key".to_vec(), sealed };
-    store.reseal_deck(own.hand, &own.deck, &other).await.expect("exchanged");
+    assert_eq!(store.reseal_decks(&[ResealedDeck { hand: own.hand, old: own.deck, new: other }]).await, Ok(1));
     store.close().await;
 
     let dealer = TestDealer::open(db, sealing_key(1)).await;

@@ -4,7 +4,7 @@
 use razz_dealer::internal::dealer::{DealerError, TableRequest};
 use razz_dealer::internal::fairness::{DeckSecret, SealingKeys, Seed};
 use razz_dealer::internal::ledger::HandId;
-use razz_dealer::internal::store::SealedDeck;
+use razz_dealer::internal::store::{ResealedDeck, SealedDeck};
 use support::database::tamper;
 use support::test_dealer::{TABLE, TestDb, TestDealer, chips, context, player, sealing_key, settings, viewer};
 use support::{on_both_stores, wallet_of};
@@ -71,7 +71,7 @@ async fn tampered_deck_is_reported_as_unreadable(db: &TestDb) {
 /// Replaces a hand's stored deck. Connects as the schema owner, because the dealer's role cannot change a deck.
 async fn replace_deck(db: &TestDb, hand: HandId, stored: &mut SealedDeck, other: SealedDeck) {
     let store = db.owner_store().await;
-    store.reseal_deck(hand, stored, &other).await.expect("exchanged");
+    assert_eq!(store.reseal_decks(&[ResealedDeck { hand, old: stored.clone(), new: other.clone() }]).await, Ok(1));
     store.close().await;
     *stored = other;
 }

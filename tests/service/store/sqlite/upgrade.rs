@@ -33,7 +33,8 @@ pub(super) async fn create_old_database(path: &Path, schema: i64, source: &Path)
                       (SELECT group_concat(name) FROM pragma_table_info(one.name, 'main')), one.name) \
                   FROM main.sqlite_schema AS one WHERE type = 'table' AND name <> '_sqlx_migrations'";
     let copies = query_strings(&mut conn, copies).await;
-    run_sql(&mut conn, &[drops, copies, creates].concat().join(";\n")).await.expect("copied");
+    let old_reports = (schema >= 11).then(|| "UPDATE report_cursor SET version = 1".to_owned()).into_iter().collect();
+    run_sql(&mut conn, &[drops, copies, creates, old_reports].concat().join(";\n")).await.expect("copied");
     conn.close().await.expect("closed");
 }
 

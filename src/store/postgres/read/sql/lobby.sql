@@ -15,6 +15,7 @@ WHERE ($1 IS NULL OR (created_at, id) < (timestamptz 'epoch' + $1 * interval '1 
     AND ($7 IS NULL OR id = ANY (ARRAY(
         SELECT id FROM tables WHERE array_remove(ARRAY[p1, p2, p3, p4, p5, p6, p7, p8], NULL) @> ARRAY[$7]
     )))
+    AND ($11 IS NULL OR id = ANY ($11))
     AND ($10 IS NULL OR guests IS NULL OR strpos(' ' || guests || ' ', ' ' || $10 || ' ') > 0
         OR $10 IN (p1, p2, p3, p4, p5, p6, p7, p8))
 ORDER BY CASE WHEN $9 IS NOT NULL THEN currency END DESC, created_at DESC, id DESC

@@ -1,8 +1,14 @@
 //! The ways in which an owner makes the planner trust something false. The sweep tries them too.
 
+use razz_dealer::internal::engine::Currencies;
+use razz_dealer::internal::store::sqlite::SqliteStore;
+use razz_dealer::internal::store::{HandQuery, PaymentQuery, Store};
+use support::database::{Database, run, url};
+
 use super::postgres::check_cases;
 use super::sqlite::check_alterations;
 use super::{Case, assert_schema_findings, create_played_database, reconcile};
+use crate::audit::reconcile::played_db::PlayedDb;
 
 /// Runs `$statement` while a CHECK constraint falsely says that all rows of `$table` meet `$condition`. Neither the
 /// constraint nor its function is left afterwards.
@@ -185,6 +191,56 @@ async fn false_declarations_are_reported_on_sqlite() {
     check_alterations(ON_SQLITE).await;
 }
 
+/// Returns what a dealer would answer about the books, the payments and the hands.
+async fn read_answers(store: &dyn Store) -> String {
+    let payments = PaymentQuery { currencies: Currencies::All, from: None, until: None, oldest_first: false };
+    let payments = store.parts().wallet_lists.payments(&payments, None, 1000).await.map(|page| page.len());
+    let hands = store.hands(&HandQuery { currencies: Currencies::All, ..HandQuery::default() }, None, 1000).await;
+    format!("{:?} {payments:?} {hands:?}", store.parts().reports.books(&Currencies::All).await)
+}
+
+/// Asserts that the comparison of the answers has its own finding if, and only if, a trick has changed them. Returns
+/// whether it has.
+async fn check_comparison(store: &dyn Store, honest: &str, url: &str, trick: &str) -> bool {
+    let has_changed = read_answers(store).await != honest;
+    store.close().await;
+
+    let output = reconcile(url, &[]).out;
+    assert_eq!(output.contains("shows the dealer other rows than the audit"), has_changed, "{trick}\n{output}");
+    has_changed
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn comparison_of_answers_alone_finds_the_tricks_on_postgres() {
+    let database = create_played_database().await;
+    let store = database.connect().await;
+    let honest = read_answers(&store).await;
+    store.close().await;
+
+    let mut found = 0;
+    for (trick, _) in ON_POSTGRES {
+        let copy = database.copy().await;
+        run(&url(&Database::server_url(), None, copy.name()), &format!("SET ROLE owner; {trick}")).await;
+        found += usize::from(check_comparison(&copy.connect().await, &honest, &copy.dealer_url(), trick).await);
+    }
+    assert!(found >= 2, "only {found} tricks changed an answer");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn comparison_of_answers_alone_finds_the_tricks_on_sqlite() {
+    let played = PlayedDb::new().await;
+    let honest = read_answers(&SqliteStore::open_reader(&played.copy()).await.expect("a store")).await;
+
+    let mut found = 0;
+    for (trick, _) in ON_SQLITE {
+        let path = played.damaged_copy(trick).await;
+        let store = SqliteStore::open_reader(&path).await.expect("a store");
+        found += usize::from(check_comparison(&store, &honest, &format!("sqlite:{}", path.display()), trick).await);
+    }
+    assert!(found >= 1, "no trick changed an answer");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn every_page_of_a_large_table_is_read_once() {
@@ -196,7 +252,7 @@ async fn every_page_of_a_large_table_is_read_once() {
              SELECT n, 0, 0, repeat('x', 900) FROM generate_series(1, 4100) AS n; ",
         with_false_proof!("stamps", "lost IS NOT NULL", "ALTER TABLE stamps ALTER lost SET NOT NULL")
     );
-    support::database::run(&database.owner_url(), change).await;
+    run(&database.owner_url(), change).await;
 
     let output = reconcile(&database.dealer_url(), &[]);
 

@@ -24,6 +24,10 @@ const ON_BOTH_STORES: &[&str] = &[
     "DELETE FROM staff_records",
     "DELETE FROM tournament_clocks",
     "DELETE FROM report_rake; DELETE FROM report_seats; DELETE FROM report_hands",
+    "UPDATE report_totals SET units = units + 1 WHERE span = 3",
+    "INSERT INTO report_totals SELECT currency, player, span, 0, figure, 0, 0, 0 FROM report_totals \
+     WHERE span = 2 ORDER BY 1, 2, 5 LIMIT 1",
+    "DELETE FROM report_openings",
 ];
 
 const ON_POSTGRES: &[&str] = &[

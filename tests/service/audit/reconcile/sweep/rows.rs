@@ -101,6 +101,9 @@ fn kind_sql(owner: &Owner, room: &Room, table: &str) -> String {
         ),
         "staff_records" => "kind".to_owned(),
         "report_seats" => "'kind ' || kind".to_owned(),
+        "report_totals" => {
+            "'figure ' || figure || ', span ' || span || CASE player WHEN '' THEN ', room' ELSE '' END".to_owned()
+        }
         "report_rake" => "'kind ' || kind || CASE WHEN is_day THEN ', day' ELSE ', quarter' END".to_owned(),
         _ => "NULL".to_owned(),
     }

@@ -1,0 +1,52 @@
+//! What a range of log entries adds to the reports.
+
+use std::collections::BTreeMap;
+
+use super::{ALL_PLAYERS, HandRow, OpeningRow, SeatRow, Span, Subtotal, Sum, SumKey, TotalKey};
+use crate::engine::{Currency, PlayerId};
+use crate::ledger::HOUSE;
+
+/// The rows and sums that a range of consecutive log entries adds to the reports. Each amount is listed only for its
+/// shortest span. Many entries share a longer span, so it is cheaper to add those up once for the whole batch.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Batch {
+    /// The new hand rows.
+    pub hands: Vec<(Currency, HandRow)>,
+    /// The new seat rows.
+    pub seats: Vec<(Currency, PlayerId, SeatRow)>,
+    /// The new deck openings.
+    pub openings: Vec<OpeningRow>,
+    /// The rake to add to each quarter-hour.
+    pub sums: BTreeMap<SumKey, Sum>,
+    /// The amounts to add to the totals of single players and of the house.
+    pub totals: BTreeMap<TotalKey, Subtotal>,
+    /// The number of entries that could not be read.
+    pub unreadable: u64,
+}
+
+impl Batch {
+    /// Returns what to add to each stored sum of rake.
+    pub(crate) fn all_sums(&self) -> BTreeMap<SumKey, Sum> {
+        let mut all = self.sums.clone();
+        for (key, sum) in &self.sums {
+            let day = SumKey { is_day: true, start: Span::Day.round_down(key.start), ..key.clone() };
+            *all.entry(day).or_default() += *sum;
+        }
+        all
+    }
+
+    /// Returns what to add to each stored total.
+    pub(crate) fn all_totals(&self) -> BTreeMap<TotalKey, Subtotal> {
+        let mut all = BTreeMap::<TotalKey, Subtotal>::new();
+        for (TotalKey { currency, player, span: shortest, start, figure }, subtotal) in &self.totals {
+            for name in [player.as_str()].into_iter().chain((player != HOUSE).then_some(ALL_PLAYERS)) {
+                for span in Span::ALL.into_iter().filter(|span| span >= shortest) {
+                    let (currency, start) = (currency.clone(), span.round_down(*start));
+                    let key = TotalKey { currency, player: name.to_owned(), span, start, figure: *figure };
+                    *all.entry(key).or_default() += *subtotal;
+                }
+            }
+        }
+        all
+    }
+}
