@@ -1,0 +1,1 @@
+"""The rooms and the rows of `tests/bench/features`."""
