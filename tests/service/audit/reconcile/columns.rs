@@ -99,7 +99,9 @@ async fn plausible_looking_edits_and_extra_rows_are_reported(db: &TestDb) {
 
             // An audit of one table has no baselines.
             let is_moved = only.is_none() && MOVES_OF_SEEN_HANDS.iter().any(|part| change.contains(part));
-            let expected: Vec<&str> = [*expected].into_iter().chain(is_moved.then_some(MOVED)).collect();
+            // A record 0 breaks the chain of record 1, so the feed can no longer read that transfer.
+            let warning = expected.contains("before record 1").then_some("warning: database: the reports' totals of");
+            let expected: Vec<&str> = [*expected].into_iter().chain(is_moved.then_some(MOVED)).chain(warning).collect();
             assert!(findings_match(&findings, &expected), "{change}\nleads to {findings:#?}\nand not to {expected:?}");
         }
     }

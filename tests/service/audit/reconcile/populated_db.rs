@@ -113,7 +113,8 @@ impl PopulatedDb {
             _ => &self.baselines,
         };
         let incremental = found(before, Extent::New).await;
-        let needs_full = table.starts_with("report_") || full.iter().all(|text| text.starts_with("stray"));
+        let is_beyond_incremental = |text: &String| text.starts_with("stray") || text.contains("the reports' totals");
+        let needs_full = table.starts_with("report_") || full.iter().all(is_beyond_incremental);
         assert_eq!(incremental.is_empty(), needs_full, "{change}: {incremental:?} {full:?}");
         full
     }

@@ -3,7 +3,7 @@
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
 use support::older_tables::close_with_players;
-use support::requests::{TABLE, create, deposit, settings, void};
+use support::requests::{TABLE, create, deposit, settings, take_seat, void};
 use support::test_server::TestServer;
 
 use super::{OfficeCli, assert_contains};
@@ -88,7 +88,7 @@ async fn lists_apply_filters_and_resolve_table_names() {
     let play = pb::DepositRequest { currency: "play".to_owned(), ..deposit(1, 1_234_567) };
     server.client.wallets.deposit(play).await.expect("a deposit");
     assert_contains(&office.run("hands --table Main~Room", 2).err, &["2 tables", TABLE, SECOND_TABLE]);
-    assert_contains(&office.run("hands --all-currencies", 0).out, &[&format!("Main Room ({TABLE})")]);
+    assert_contains(&office.run("hands --all-currencies", 0).out, &["  Main Room  "]);
     assert_contains(&office.run("wallets --all-currencies", 0).out, &["(default)        300", "play       1,234,567"]);
 
     // Each case has a command, and the number of rows that it lists.
@@ -108,6 +108,19 @@ async fn lists_apply_filters_and_resolve_table_names() {
     ];
     for (line, count) in cases {
         assert_eq!(office.column(line, "currency").len(), count, "{line}");
+    }
+
+    // A list that shows both tables tells them apart.
+    let seat = pb::TakeSeatRequest { table_id: SECOND_TABLE.to_owned(), ..take_seat(1, 100) };
+    server.client.tables.take_seat(seat).await.expect("a seat");
+    let labels = [TABLE, SECOND_TABLE].map(|id| format!("Main Room ({id})"));
+    assert_contains(&office.run("transfers --player player-1", 0).out, &[&labels[0], &labels[1]]);
+
+    for (table_ids, field) in
+        [(vec![TABLE.to_owned(), "Main".into()], "table_ids[1]"), (vec![TABLE.into(); 1001], "1000")]
+    {
+        let request = pb::ListTablesRequest { table_ids, ..Default::default() };
+        assert_contains(server.client.tables.list_tables(request).await.expect_err("invalid").message(), &[field]);
     }
 
     server.stop().await;

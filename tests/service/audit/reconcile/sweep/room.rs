@@ -172,6 +172,15 @@ impl Room {
         let backdate = backdate_sql(&owner, self.today - HOUR, age);
         owner.run_without_triggers(&backdate).await.expect("backdated");
         owner.close().await;
+
+        // The reports have counted the transfers at their real times, so the next day's dealer must count them again.
+        if age > 0 {
+            let store = self.location.open().await.expect("a store");
+            let reports = store.parts().reports;
+            let cursor = reports.report_cursor().await.expect("a cursor");
+            reports.clear_reports(cursor.generation, cursor.version).await.expect("discarded");
+            store.close().await;
+        }
     }
 
     /// Adds a record of each kind while no dealer advances the log, and returns the head that precedes them.
