@@ -108,13 +108,16 @@ async fn expected_answers(room: &Room) -> Answers {
     let expected = answers::collect(room, &mut sandbox).await;
 
     sandbox = sandbox.reset(room).await;
-    let harmful = "UPDATE wallet_records SET amount = amount + 1 WHERE player = 'ann' AND seq = 1";
+    let harmful = "UPDATE wallet_records SET amount = amount + 1 WHERE player = 'ann' AND seq = 1; \
+                   UPDATE report_totals SET units = units + 1; DELETE FROM report_openings";
     sandbox.apply(&Alteration::Script(harmful.to_owned())).await;
     let altered = answers::collect(room, &mut sandbox).await;
     sandbox.close().await;
 
     let changed = changed_questions(&expected, &altered);
-    assert!(changed.iter().any(|question| question.contains("GetPeriodBooks")), "{changed:#?}");
+    for call in ["GetBooks", "GetPeriodBooks", "GetStatement", "ListBalances", "ListDeckOpenings"] {
+        assert!(changed.iter().any(|question| question.contains(call)), "{call}: {changed:#?}");
+    }
     expected
 }
 
