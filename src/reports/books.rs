@@ -215,7 +215,7 @@ impl Snapshot<'_> {
         currency: &Currency,
         player: Option<&PlayerId>,
     ) -> Result<(), StoreError> {
-        let owners = player.map_or(Owners::Room, |player| Owners::One(player.as_str()));
+        let owners = player.map_or(Owners::Room, Owners::One);
         // The daily totals cover UTC days, which do not line up with the days of other time zones.
         let (period, by_quarter_hour) = (books.period.clone(), books.zone.is_some());
         let mut add = |TotalPart { player, at, figure, subtotal }: TotalPart<'_>| {

@@ -129,6 +129,25 @@ impl Snapshot<'_> {
         Ok((totals.size, (totals.unreadable == 0).then_some(unread)))
     }
 
+    /// Returns the time and gain of each hand of `player` in `period`, if its session overlaps that period too.
+    pub(super) async fn results_in_sessions(
+        &self,
+        currency: &Currency,
+        player: &PlayerId,
+        period: &Period,
+    ) -> Result<Vec<(Micros, i64)>, StoreError> {
+        let sessions = self.sessions(currency, player, period, usize::MAX).await?;
+        let stretches: Vec<_> = sessions.into_iter().map(|session| (session.table, session.seqs)).collect();
+
+        let mut results = Vec::new();
+        for stretches in stretches.chunks(RANGES_PER_READ) {
+            for (row, facts) in self.hands_in_ranges(stretches, period).await? {
+                results.extend(facts.gain_and_rake_of(player.as_str()).map(|(gain, _)| (row.stamp.at, gain)));
+            }
+        }
+        Ok(results)
+    }
+
     /// Fills in `played` and `result` for the given sessions of `player`.
     ///
     /// # Errors

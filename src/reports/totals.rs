@@ -4,10 +4,11 @@
 //! So a recent period costs the same in a room of any age. Each amount is stored under its own time, so the result is
 //! also right if a clock was set back.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::{Period, Snapshot};
-use crate::engine::{Currency, Micros};
+use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::HOUSE;
 use crate::store::StoreError;
 use crate::store::reports::{ALL_PLAYERS, Figure, Span, Subtotal, TotalKey, TotalsQuery};
@@ -20,7 +21,7 @@ pub(super) const ALL_TIME: (Span, Range<Micros>) = (Span::AllTime, Micros(0)..Mi
 pub(super) enum Owners<'a> {
     /// The house, and all players together.
     Room,
-    One(&'a str),
+    One(&'a PlayerId),
     /// The house, and each player.
     Each,
 }
@@ -29,7 +30,7 @@ impl Owners<'_> {
     fn names(self) -> Option<Vec<String>> {
         match self {
             Owners::Room => Some(vec![ALL_PLAYERS.to_owned(), HOUSE.to_owned()]),
-            Owners::One(player) => Some(vec![player.to_owned()]),
+            Owners::One(player) => Some(vec![player.to_string()]),
             Owners::Each => None,
         }
     }
@@ -38,7 +39,7 @@ impl Owners<'_> {
     fn name_for(self, player: &str) -> Option<&str> {
         match self {
             Owners::Room => Some(ALL_PLAYERS),
-            Owners::One(wanted) => (wanted == player).then_some(player),
+            Owners::One(wanted) => (wanted.as_str() == player).then_some(player),
             Owners::Each => Some(player),
         }
     }
@@ -101,37 +102,65 @@ impl Snapshot<'_> {
         let totals = self.store.read_totals(&query).await?;
         self.advance_to(totals.size, totals.unreadable);
 
-        let (mut all_time, mut with_hands) = (Vec::new(), Vec::new());
+        let (mut all_time, mut with_hands) = (Vec::new(), BTreeMap::new());
         for (TotalKey { player, span, start, figure, .. }, subtotal) in totals.rows {
             match (span, figure) {
                 (_, Figure::SeatChanges) => {}
                 (Span::AllTime, _) => all_time.push((player, figure, subtotal)),
-                (Span::QuarterHour, Figure::Results) if divided.contains(&start) => with_hands.push(start),
+                (Span::QuarterHour, Figure::Results) if divided.contains(&start) => {
+                    with_hands.insert(start, subtotal.entries);
+                }
                 (Span::QuarterHour, _) if divided.contains(&start) => {}
                 _ => add_since_start(&player, start, figure, subtotal),
             }
         }
 
-        for quarter in divided.into_iter().filter(|quarter| with_hands.contains(quarter)) {
-            let since_start = Period(quarter.max(start)..Micros(quarter.0 + Span::QuarterHour.length()));
-            let mut scan = self.scan_hands(currency, &since_start);
-            while let Some(hands) = scan.next_hands().await? {
-                for (row, facts) in &hands {
-                    for (player, gain, _) in facts.player_results() {
-                        let Some(name) = owners.name_for(player) else { continue };
-                        add_since_start(
-                            name,
-                            row.stamp.at,
-                            Figure::Results,
-                            Subtotal { amount: gain.into(), entries: 1 },
-                        );
-                    }
-                }
-            }
+        for (quarter, hand_count) in with_hands {
+            let mut add_result = |player: &str, at: Micros, gain: i64| {
+                add_since_start(player, at, Figure::Results, Subtotal { amount: gain.into(), entries: 1 });
+            };
+            self.read_results_in_quarter(currency, owners, (quarter, hand_count), start, &mut add_result).await?;
         }
 
         for (player, figure, subtotal) in all_time {
             add(TotalPart { player: &player, at: None, figure, subtotal });
+        }
+        Ok(())
+    }
+
+    /// Calls `add` with the owner, time and gain of each result of a quarter-hour, from `start` on. `hand_count` is the
+    /// number of results that the quarter-hour's total has.
+    async fn read_results_in_quarter(
+        &self,
+        currency: &Currency,
+        owners: Owners<'_>,
+        (quarter, hand_count): (Micros, i64),
+        start: Micros,
+        add: &mut (dyn FnMut(&str, Micros, i64) + Send),
+    ) -> Result<(), StoreError> {
+        let end = Micros(quarter.0 + Span::QuarterHour.length());
+
+        // A large room has far more hands than one player. But a clock that was set back can give a hand a time outside
+        // its session, so the sessions are enough only if they have all of the player's hands.
+        if let Owners::One(player) = owners {
+            let results = self.results_in_sessions(currency, player, &Period(quarter..end)).await?;
+            if usize::try_from(hand_count) == Ok(results.len()) {
+                for (at, gain) in results.into_iter().filter(|(at, _)| *at >= start) {
+                    add(player.as_str(), at, gain);
+                }
+                return Ok(());
+            }
+        }
+
+        let mut scan = self.scan_hands(currency, &Period(quarter.max(start)..end));
+        while let Some(hands) = scan.next_hands().await? {
+            for (row, facts) in &hands {
+                for (player, gain, _) in facts.player_results() {
+                    if let Some(name) = owners.name_for(player) {
+                        add(name, row.stamp.at, gain);
+                    }
+                }
+            }
         }
         Ok(())
     }

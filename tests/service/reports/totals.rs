@@ -21,6 +21,7 @@ support::on_both_stores!(
     books_and_balances_equal_a_plain_sum,
     sessions_equal_those_of_all_seat_changes,
     recent_reports_read_no_old_rows,
+    statement_reads_no_hands_of_other_tables,
 );
 
 const MINUTE: i64 = 60_000_000;
@@ -80,8 +81,7 @@ impl Room {
         });
     }
 
-    fn add_hand(&mut self, currency: &Currency, facts: &Facts) {
-        let stamp = self.next_stamp(0);
+    fn add_hand(&mut self, currency: &Currency, stamp: Stamp, facts: &Facts) {
         count::add_settled_hand(&mut self.batch, currency, stamp, HandId::first_at(stamp.at), stamp.index, facts);
         for player in facts.players() {
             let result = facts.gain_and_rake_of(player).expect("a result").0.into();
@@ -174,9 +174,19 @@ async fn books_and_balances_equal_a_plain_sum(db: &TestDb) {
     let kinds = [[TransferKind::Deposit, TransferKind::Withdrawal], at_seats].concat();
 
     let mut room = Room::new(1);
+    let mut seated = Vec::new();
     for (number, (hand, events)) in plan.simulate_hands().enumerate() {
         let (currency, facts) = (&currencies[number % 2], Facts::from_hand(&hand, &events));
-        room.add_hand(currency, &facts);
+        // The players sit down late, so that only some of their hands are in a session.
+        for player in facts.players().filter(|_| number >= 50) {
+            if !seated.contains(&(currency, player_id(player))) {
+                let row = SeatRow { stamp: room.next_stamp(0), change: SeatChange::Taken, chips: 1 };
+                count::add_seat_change(&mut room.batch, currency, &player_id(player), row);
+                seated.push((currency, player_id(player)));
+            }
+        }
+        let stamp = room.next_stamp(0);
+        room.add_hand(currency, stamp, &facts);
         let player = facts.players().next().expect("a player");
         let kind = room.dice.pick(&kinds).expect("a kind");
         // Ten thousand of the largest transfers exceed 64 bits.
@@ -281,4 +291,34 @@ async fn recent_reports_read_no_old_rows(db: &TestDb) {
     let read_at = ReadTime { now: NOW, replayed: None };
     let balances = snapshot.into_balances(&currency, Micros(yesterday.start), read_at).await.expect("balances");
     assert_eq!(balances.total, sum_before(entries, yesterday.start));
+}
+
+async fn statement_reads_no_hands_of_other_tables(db: &TestDb) {
+    let opened = db.store().await;
+    let store = report_store(&*opened);
+    let plan = Plan { seed: 4, players: 24, hands: 60, pairs: Vec::new(), shared_hands: 0, cheating: 0.0 };
+    let hands: Vec<Facts> = plan.simulate_hands().map(|(hand, events)| Facts::from_hand(&hand, &events)).collect();
+    let (currency, player) = (Currency::default(), hands[0].players().next().expect("a player"));
+
+    // One hand ends each half minute. Those without the player are at another table, and reading them is an error.
+    let mut room = Room::new(4);
+    let row = SeatRow { stamp: Stamp { at: Micros(START), ..room.next_stamp(1) }, change: SeatChange::Taken, chips: 1 };
+    count::add_seat_change(&mut room.batch, &currency, &player_id(player), row);
+    let mut others = Vec::new();
+    for (facts, number) in hands.iter().zip(1..) {
+        let is_own = facts.players().any(|id| id == player);
+        let stamp = Stamp { at: Micros(START + number * MINUTE / 2), ..room.next_stamp(is_own.into()) };
+        room.add_hand(&currency, stamp, facts);
+        others.extend((!is_own).then(|| stamp.index.to_string()));
+    }
+    room.store_batch(store).await;
+    db.tamper(&format!("UPDATE report_hands SET facts = table_id WHERE n IN ({})", others.join(", "))).await;
+
+    let own: Vec<&Entry> = room.entries.iter().filter(|entry| entry.player == player).collect();
+    let times = START + 3 * MINUTE..START + 22 * MINUTE;
+    check_books(store, &own, Some(player), &times, None).await;
+
+    let mut of_room = PeriodBooks::new(to_period(&times), None, NOW);
+    let mut snapshot = Snapshot::load(store, 0).await.expect("a snapshot");
+    assert!(snapshot.fill_in_books(&mut of_room, &currency, None).await.is_err());
 }
