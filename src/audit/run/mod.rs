@@ -141,8 +141,8 @@ async fn audit_database(
     take(&mut notes.exclusions).check_exclusions(inputs, findings, shared.staff, &clock_steps).await?;
     report_unmatched_leaves(inputs, findings, tree.as_ref(), take(&mut notes.leaves)).await?;
     if inputs.reads_all_hands() {
-        shared.reports.check_reports(inputs, findings).await?;
-        shared.answers.compare_answers(inputs, findings).await?;
+        let has_intact_reports = shared.reports.check_reports(inputs, findings).await?;
+        shared.answers.compare_answers(inputs, findings, has_intact_reports).await?;
     }
 
     // These come after the reports, whose check reads all records again if there is any finding.

@@ -238,3 +238,38 @@ async fn audit_repeats_a_comparison_only_if_it_is_unreliable() {
         assert_eq!(verdict, expected, "{before}, and then {meanwhile}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn comparison_of_answers_finds_an_index_that_hides_right_totals() {
+    let mut db = create_db_with_reports(LEAVES).await;
+    // The statistics make every query for totals use the index, which lacks some rows although its definition has all.
+    let hide = |player: &str| {
+        format!(
+            "DROP INDEX report_totals_by_time; \
+             CREATE INDEX report_totals_by_time ON report_totals (currency, span, player, start) \
+                 WHERE player <> '{player}'; \
+             ANALYZE report_totals; DELETE FROM sqlite_stat1; DELETE FROM sqlite_stat4; \
+             INSERT INTO sqlite_stat1 VALUES ('report_totals', 'report_totals_by_time', '1000000 1 1 1 1'), \
+                 ('report_totals', 'report_totals', '1000000 1000000 1000000 1000000 1000000 1000000'); \
+             PRAGMA writable_schema = ON; \
+             UPDATE sqlite_schema SET sql = substr(sql, 1, instr(sql, ' WHERE') - 1) \
+                 WHERE name = 'report_totals_by_time'"
+        )
+    };
+    let cases = [
+        ("nobody", None),
+        ("cy", Some("`ListBalances` would answer with other chips than the records give, first for \"cy\"")),
+        ("", Some("`GetPeriodBooks` would answer with other books than the records give")),
+    ];
+
+    for (player, expected) in cases {
+        db.restore_and_run(&hide(player)).await;
+        let (report, ended) = db.audit(&Scope::default(), None, "").await;
+        ended.expect("a whole audit");
+
+        let findings: Vec<_> = report.records.findings.iter().map(ToString::to_string).collect();
+        let answers: Vec<_> = findings.iter().filter(|text| text.contains("would answer")).collect();
+        assert_eq!(answers.len(), usize::from(expected.is_some()), "{player}: {findings:?}");
+        assert!(expected.is_none_or(|expected| answers[0].contains(expected)), "{player}: {findings:?}");
+    }
+}

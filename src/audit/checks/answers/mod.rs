@@ -54,14 +54,18 @@ impl DealerAnswers {
         }
     }
 
-    /// Reports the answers that differ from the replay. Call this after the check of the reports.
-    pub async fn compare_answers(&self, inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
+    /// Reports the answers that differ from the replay.
+    pub async fn compare_answers(
+        &self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        has_intact_reports: bool,
+    ) -> Result<(), StoreError> {
         let Some((counts, reports)) = self.0.lock().take() else { return Ok(()) };
         // A damaged record or report has its own finding, which explains any difference.
         if findings.has_any_about_records() {
             return Ok(());
         }
-        let has_intact_reports = findings.is_empty() && findings.coverage().report_leaves.is_some();
 
         let mut differences = counts.describe_differences(inputs.store).await?;
         if has_intact_reports {

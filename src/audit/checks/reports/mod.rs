@@ -68,14 +68,14 @@ impl ExpectedReports {
     }
 
     /// Compares the stored reports with the records. Call this last, because it needs to know whether any other check
-    /// has a finding.
-    pub async fn check_reports(&self, inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
+    /// has a finding. Returns whether they were compared and are right.
+    pub async fn check_reports(&self, inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
         let Parts { reports: store, report_audit: reads, .. } = inputs.store.parts();
 
         // Fast path: there are no findings, and the reports match the totals from the table replays.
         if let Some(entry_count) = self.verified_entry_count(inputs, findings, store, reads).await {
             findings.coverage().report_leaves = Some(entry_count);
-            return Ok(());
+            return Ok(true);
         }
 
         let skip_warning = |why: &str| format!("the reports were not compared with the records: {why}");
@@ -96,8 +96,9 @@ impl ExpectedReports {
             .inspect_err(|why| findings.warn(WarningKind::ReportsNotChecked, &FindingLocation::default(), why))
             .unwrap_or_default();
 
+        let are_right = differences.is_empty() && findings.coverage().report_leaves.is_some();
         add_findings_for_differences(findings, differences);
-        Ok(())
+        Ok(are_right)
     }
 
     /// Returns the number of log entries that the reports include, if the reports match the totals from the table
