@@ -36,6 +36,8 @@ pub struct AuditInputs {
     pub has_keys: bool,
     /// Whether the audit compares the staff records, stored times and books with a state file.
     pub has_state: bool,
+    /// Whether there are findings that `finding_count` leaves out, because they were acknowledged.
+    pub has_acknowledged: bool,
     /// Whether the audit runs from the command line. If so, its output may mention the options of `reconcile`.
     pub is_command: bool,
 }
@@ -43,18 +45,21 @@ pub struct AuditInputs {
 impl AuditInputs {
     /// Lists what an audit with these inputs did not check.
     pub fn describe_skipped_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
-        let others = self.skipped_extra_checks(summary.coverage.unwrap_or_default());
+        let others = self.skipped_extra_checks(summary);
         self.skipped_main_checks(summary).into_iter().chain(others).chain(NEVER_CHECKED.map(str::to_owned)).collect()
     }
 
-    /// Lists the checks of seeds, reports and staff records that the audit skipped.
-    fn skipped_extra_checks(self, coverage: pb::ReconcileCoverage) -> Vec<String> {
+    /// Lists the checks of seeds, reports, answers and staff records that the audit skipped.
+    fn skipped_extra_checks(self, summary: &pb::ReconcileSummary) -> Vec<String> {
+        let coverage = summary.coverage.unwrap_or_default();
         let seeds = match coverage.seed_window {
             0 => "repeated seeds: that needs the keys of the decks".to_owned(),
             window => format!("repeated seeds in open hands, or more than {window} hands apart"),
         };
         let uncounted = coverage.report_leaf_count.map_or(0, |counted| coverage.leaf_count - counted);
         let advice = "before you pay by them, run a full check of all tables, or `razz-dealer report rebuild`";
+        let answers = "the dealer's answers: all are compared only in a full check of all tables that has no finding";
+        let has_findings = summary.finding_count > 0 || self.has_acknowledged;
         let staff = "changes to the staff records of suspensions, revocations and pauses: that needs a state file";
         let books = "changes to stored times, and new entries in the books of past days: that needs a state file";
 
@@ -68,6 +73,7 @@ impl AuditInputs {
                     pluralise(uncounted, "leaf")
                 ),
             ),
+            (has_findings || coverage.report_leaf_count.is_none(), answers.to_owned()),
             (!self.has_state, staff.to_owned()),
             (!self.has_state, books.to_owned()),
         ])

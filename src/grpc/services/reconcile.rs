@@ -110,6 +110,7 @@ fn build_summary_message(report: &Report, scope: &Scope, unsent: &mut UnsentChun
         is_one_table: scope.only.is_some(),
         checkpoints: scope.checkpoints.len(),
         has_keys: scope.keys.is_some(),
+        has_acknowledged: false,
         is_command: false,
         has_state: false,
     };

@@ -213,6 +213,7 @@ impl CheckOutcome {
             checkpoints: checkpoints.verified.len(),
             has_keys,
             has_state: self.earlier.is_some(),
+            has_acknowledged: !self.acknowledged.is_empty(),
             is_command: true,
         };
         let not_rechecked =

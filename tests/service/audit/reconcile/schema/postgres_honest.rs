@@ -224,6 +224,7 @@ async fn acknowledged_row_security_covers_only_its_present_policies() {
     let altered = check(&[]);
 
     assert_eq!((accepted.code, altered.code), (Some(0), Some(1)), "{}{}", accepted.out, altered.out);
+    assert!(accepted.out.contains("not checked: the dealer's answers"), "{}", accepted.out);
     assert!(accepted.out.contains("not checked: what the acknowledged changes of the schema"), "{}", accepted.out);
 }
 
