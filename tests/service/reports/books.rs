@@ -61,8 +61,18 @@ async fn books_are_right_or_provisional_while_an_upgrade_rebuilds_them(db: &Test
     let read = async || server.client.reports.clone().get_period_books(request.clone()).await.map(Response::into_inner);
     let before = read().await.expect("the books").total;
 
+    // The rows of the hands stay, so this rebuild cannot begin. The books of a past day are then provisional too.
+    let past = pb::GetPeriodBooksRequest { end_time: Some(timestamp(DAY)), ..Default::default() };
+    let is_past_provisional = async || {
+        let books = server.client.reports.clone().get_period_books(past.clone()).await.expect("books").into_inner();
+        (books.total.expect("a total").provisional, books.coverage.expect("a coverage").pending_count > 0)
+    };
+    assert_eq!(is_past_provisional().await, (false, false));
+    db.tamper("UPDATE report_cursor SET size = 0, root = substr(root, 1, 0); DELETE FROM report_totals").await;
+    assert_eq!(is_past_provisional().await, (true, true));
+
     // These are the reports of the previous release.
-    db.tamper("UPDATE report_cursor SET version = 1; DELETE FROM report_totals").await;
+    db.tamper("UPDATE report_cursor SET version = 1").await;
     let rebuilt = eventually("complete books", async || match read().await {
         Ok(books) if books.coverage.is_some_and(|it| it.pending_count == 0) => {
             assert_eq!(books.total, before);
@@ -79,6 +89,7 @@ async fn books_are_right_or_provisional_while_an_upgrade_rebuilds_them(db: &Test
     });
     tokio::join!(room.play(3), rebuilt);
 
+    assert_eq!(is_past_provisional().await, (false, false));
     assert!(before.is_some_and(|total| total.deposits > 0 && total.rake > 0));
 }
 

@@ -106,6 +106,14 @@ async fn check_staff_calls(dealers: [&ServeProcess; 2]) -> BTreeSet<journal::Jou
     requests
 }
 
+/// Takes the step that a rollback needs if the new version has rebuilt the reports.
+async fn rebuild_reports(dealer: &ServeProcess) {
+    let mut reports = dealer.client().await.reports;
+    reports.rebuild_reports(pb::RebuildReportsRequest::default()).await.expect("a rebuild");
+    let report = async || reports.clone().get_rake_report(pb::GetRakeReportRequest::default()).await;
+    eventually("a report with hands", async || report().await.is_ok_and(|it| it.get_ref().hand_count > 0)).await;
+}
+
 async fn open_a_case(dealer: &ServeProcess) -> String {
     let request = pb::SuspendPlayerRequest { case_id: "card".to_owned(), allow_no_wallet: true, ..suspend(2) };
     error_reason(dealer.client().await.staff.suspend_player(request).await)
@@ -159,6 +167,7 @@ async fn no_call_fails_during_rolling_upgrade_from_released_version() {
 
     // Until the upgrade is finished, a rollback is possible, and the release can audit everything that was written.
     let first = replace(first, release, 0);
+    rebuild_reports(&first).await;
     let (first, second) = (replace(first, command, 0), replace(second, command, 1));
     wait_for_more_hands(&fleet, &mut load).await;
     expect_success(&fleet, release, &["reconcile"]);
