@@ -9,9 +9,10 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use tokio::time::{sleep, timeout};
 
-use super::http::{self, PageResult, Params};
-use super::{Access, Console};
+use super::http::{self, DEFAULT_CURRENCY, PageResult, Params};
+use super::{Access, Console, guard};
 use crate::client::{Client, Lease, Problem, ProblemKind};
+use crate::engine::Currency;
 use crate::identity::Role;
 use crate::pb::{self, CallerRole};
 use crate::telemetry;
@@ -32,8 +33,32 @@ pub(super) struct PageContext {
     pub path: String,
     /// The query parameters of a GET, or the form fields of a POST.
     pub params: Params,
+    /// The named currency that the visitor last chose from a list, or an empty string. `filter.js` sets its cookie.
+    pub remembered_currency: String,
+    /// The currencies that this page offers, if it shows one at a time.
+    pub currencies: CurrencyList,
     token: Option<String>,
     lease: Lease,
+}
+
+/// The currencies that a room or a player uses. The default currency comes first, and then those with most wallets.
+#[derive(Clone, Default)]
+pub(super) struct CurrencyList {
+    pub names: Vec<String>,
+    /// Whether there may be further currencies.
+    pub is_partial: bool,
+}
+
+impl CurrencyList {
+    pub fn may_have_named(&self) -> bool {
+        self.is_partial || self.names.iter().any(|name| !name.is_empty())
+    }
+
+    /// Returns the currency to begin with, if the address names none.
+    pub fn choose<'a>(&'a self, remembered: &'a str) -> &'a str {
+        let is_usable = !remembered.is_empty() && (self.is_partial || self.names.iter().any(|name| name == remembered));
+        if is_usable { remembered } else { self.names.first().map_or("", String::as_str) }
+    }
 }
 
 impl PageContext {
@@ -43,13 +68,16 @@ impl PageContext {
         token: Option<&str>,
         params: Params,
     ) -> PageResult<PageContext> {
-        let path = request.uri.path();
+        let path = request.uri.path().to_owned();
         let caller = identify_token_holder(&console, request, token).await?;
         let random = console.world.random().map_err(|why| Problem::new(ProblemKind::Failed, why.to_string()))?;
         let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
         let lease = console.pool.lease(token)?;
         let token = token.map(str::to_owned);
-        Ok(PageContext { console, caller, id, path: path.to_owned(), params, token, lease })
+        let remembered = guard::read_cookies(request, "razz_currency").find(|name| Currency::new(name).is_some());
+        let remembered_currency = remembered.unwrap_or_default().to_owned();
+        let currencies = CurrencyList::default();
+        Ok(PageContext { console, caller, id, path, params, remembered_currency, currencies, token, lease })
     }
 
     /// Creates a context for the same visitor at another path. The new context has its own API client, so it can open
@@ -59,7 +87,9 @@ impl PageContext {
         let caller = self.caller.clone();
         let token = self.token.clone();
         let lease = console.pool.lease(token.as_deref())?;
-        Ok(PageContext { console, caller, id, path, params: Params::default(), token, lease })
+        let remembered_currency = self.remembered_currency.clone();
+        let (params, currencies) = Default::default();
+        Ok(PageContext { console, caller, id, path, params, remembered_currency, currencies, token, lease })
     }
 
     /// Returns the number of milliseconds until `time`, or a negative number if `time` has passed. Uses the console's
@@ -75,6 +105,27 @@ impl PageContext {
 
     pub fn param(&self, name: &str) -> String {
         self.params.get(name).to_owned()
+    }
+
+    /// Returns this page's currency for a link or a label. It is empty if there is only the default currency.
+    pub fn currency(&self) -> &str {
+        self.params.get_for_link("currency")
+    }
+
+    /// Returns the parameter that leads to `currency`. It names the default one only if another could replace it.
+    pub fn link_to_currency<'a>(&self, currency: &'a str) -> &'a str {
+        let has_others = !self.remembered_currency.is_empty() || !self.currency().is_empty();
+        if currency.is_empty() && has_others { DEFAULT_CURRENCY } else { currency }
+    }
+
+    /// Returns words such as " in eur", which limit a sentence to this page's currency.
+    pub fn in_currency(&self) -> String {
+        match self.currency() {
+            "" => String::new(),
+            DEFAULT_CURRENCY => " in the default currency".to_owned(),
+            name if Currency::new(name).is_some() => format!(" in {name}"),
+            _ => " in this currency".to_owned(),
+        }
     }
 
     /// Returns the URL of this page with the query parameter `name` set to `value`. Clears `done`, so that a form's

@@ -77,12 +77,16 @@ fn cookie_name(request: &Parts) -> String {
     port.map_or_else(|| "razz_token".to_owned(), |port| format!("razz_token_{port}"))
 }
 
-pub(super) fn token_from_cookie(request: &Parts) -> Option<String> {
-    let prefix = cookie_name(request) + "=";
+/// Returns the values of all cookies with this name.
+pub(super) fn read_cookies<'a>(request: &'a Parts, name: &str) -> impl Iterator<Item = &'a str> + use<'a> {
+    let prefix = format!("{name}=");
     // Split the header as bytes, because another program's cookie may not be ASCII.
     let cookies = request.headers.get_all(COOKIE).iter().flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
-    let mut tokens = cookies.filter_map(|cookie| str::from_utf8(cookie).ok()?.trim().strip_prefix(&prefix));
-    tokens.find(|token| is_token(token)).map(str::to_owned)
+    cookies.filter_map(move |cookie| str::from_utf8(cookie).ok()?.trim().strip_prefix(&prefix))
+}
+
+pub(super) fn token_from_cookie(request: &Parts) -> Option<String> {
+    read_cookies(request, &cookie_name(request)).find(|token| is_token(token)).map(str::to_owned)
 }
 
 /// Builds the `Set-Cookie` value for the response to a POST. TLS is detected from the `Origin` header, which works even

@@ -41,8 +41,13 @@ impl Params {
     /// Returns the value of `name`, or an empty string if it is missing. The value is trimmed, because pasted text
     /// often has spaces around it.
     pub fn get(&self, name: &str) -> &str {
-        let value = self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim());
+        let value = self.get_for_link(name);
         if name.ends_with("currency") && value == DEFAULT_CURRENCY { "" } else { value }
+    }
+
+    /// Like `get`, but keeps the label of the default currency. A link without it would lead to another currency.
+    pub fn get_for_link(&self, name: &str) -> &str {
+        self.0.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value.trim())
     }
 
     pub fn has(&self, name: &str) -> bool {

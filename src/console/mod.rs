@@ -26,6 +26,7 @@ macro_rules! call {
 mod assets;
 mod cases;
 mod context;
+mod currencies;
 mod forms;
 mod guard;
 mod html;

@@ -15,7 +15,7 @@ use super::pages::{
     audit, books, csv, downloads, hand, hands, live, pairs, payments, player, results, room, search, sign_in, staff,
     table_history, wallets,
 };
-use super::{Console, assets, forms, guard, layout};
+use super::{Console, assets, currencies, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
 use crate::telemetry;
 
@@ -54,7 +54,9 @@ async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Bo
         (true, "/sign-out", _) => Ok(sign_in::sign_out(request)),
         _ => {
             let token = guard::token_from_cookie(request);
-            let page = Arc::new(PageContext::new(console, request, token.as_deref(), params).await?);
+            let mut page = PageContext::new(console, request, token.as_deref(), params).await?;
+            currencies::select_currency(&mut page).boxed().await;
+            let page = Arc::new(page);
             Ok(route(&page, is_post).await.unwrap_or_else(|problem| error_response(Some(&page), request, &problem)))
         }
     }

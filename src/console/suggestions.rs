@@ -1,7 +1,10 @@
 //! Loads the players and currencies that forms and filters suggest. If loading fails, the visitor can still type a
 //! value.
 
-use super::context::PageContext;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::context::{CurrencyList, PageContext};
 use crate::identity::Role;
 use crate::pb;
 
@@ -13,33 +16,67 @@ pub(super) struct Suggestions {
     /// The sorted player IDs, including the house. Empty if the visitor is a player.
     pub players: Vec<String>,
     pub has_more_players: bool,
+    pub currencies: CurrencyList,
     /// Whether a named currency may be in use, or is specified in the request's parameters.
     pub has_currencies: bool,
 }
 
 impl Suggestions {
     pub async fn load(context: &PageContext) -> Suggestions {
-        let request = pb::ListWalletsRequest { all_currencies: true, page_size: MAX_WALLETS, ..Default::default() };
-        let Ok(page) = call!(context, wallets.list_wallets(request)) else {
+        let Some(page) = list_wallets(context, "").await else {
             // Show the currency field to be safe: hiding it could send chips to the wrong wallet.
-            return Suggestions { has_currencies: true, ..Suggestions::default() };
+            let currencies = CurrencyList { is_partial: true, ..CurrencyList::default() };
+            return Suggestions { currencies, has_currencies: true, ..Suggestions::default() };
         };
-        let has_more_players = !page.next_page_token.is_empty();
-        let has_currencies = ["currency", "settings.currency"].iter().any(|name| context.params.has(name))
-            || has_more_players
-            || page.wallets.iter().any(|wallet| !wallet.currency.is_empty())
-            || (context.may_call("ListTables") && has_table_with_currency(context).await);
+        let currencies = rank_currencies(&page, list_currencies_of_tables(context).await);
+        let has_currencies = currencies.may_have_named()
+            || ["currency", "settings.currency"].iter().any(|name| context.params.has(name));
+
         let mut players: Vec<_> = page.wallets.into_iter().map(|wallet| wallet.player_id).collect();
         players.dedup();
         if context.has_role(Role::Player) {
             players.clear();
         }
-        Suggestions { players, has_more_players, has_currencies }
+        Suggestions { players, has_more_players: !page.next_page_token.is_empty(), currencies, has_currencies }
     }
 }
 
-async fn has_table_with_currency(page: &PageContext) -> bool {
+/// Lists the currencies of a player's wallets. For a player without one, or an empty ID, it lists those of the room.
+pub(super) async fn list_currencies(context: &PageContext, player: &str) -> CurrencyList {
+    if !player.is_empty()
+        && let Some(page) = list_wallets(context, player).await
+        && !page.wallets.is_empty()
+    {
+        return rank_currencies(&page, Vec::new());
+    }
+    Suggestions::load(context).await.currencies
+}
+
+async fn list_wallets(context: &PageContext, player: &str) -> Option<pb::ListWalletsResponse> {
+    let player_id = player.to_owned();
+    let request =
+        pb::ListWalletsRequest { player_id, all_currencies: true, page_size: MAX_WALLETS, ..Default::default() };
+    call!(context, wallets.list_wallets(request)).ok()
+}
+
+/// Lists the currencies of the newest open tables.
+async fn list_currencies_of_tables(page: &PageContext) -> Vec<String> {
+    if !page.may_call("ListTables") {
+        return Vec::new();
+    }
     let request = pb::ListTablesRequest { all_currencies: true, ..Default::default() };
     let tables = call!(page, tables.list_tables(request)).unwrap_or_default().tables;
-    tables.into_iter().filter_map(|table| table.settings).any(|settings| !settings.currency.is_empty())
+    tables.into_iter().filter_map(|table| Some(table.settings?.currency)).collect()
+}
+
+fn rank_currencies(page: &pb::ListWalletsResponse, of_tables: Vec<String>) -> CurrencyList {
+    let mut wallet_counts: BTreeMap<String, usize> = of_tables.into_iter().map(|name| (name, 0)).collect();
+    for wallet in &page.wallets {
+        *wallet_counts.entry(wallet.currency.clone()).or_default() += 1;
+    }
+
+    let mut ranked = Vec::from_iter(wallet_counts);
+    ranked.sort_by_key(|(name, count)| Reverse((name.is_empty() && *count > 0, *count)));
+    let names = ranked.into_iter().map(|(name, _)| name).collect();
+    CurrencyList { names, is_partial: !page.next_page_token.is_empty() }
 }

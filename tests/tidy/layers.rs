@@ -17,8 +17,8 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "json methods", "net", "convert", "status", "access", "layers", "services", "in_process server site", "echo",
     ]),
     ("src/console", &[
-        "Access Console http steps verify", "assets context guard", "html suggestions", "cases layout", "forms pages",
-        "routes",
+        "Access Console http steps verify", "assets guard", "context", "html suggestions",
+        "cases currencies layout", "forms pages", "routes",
     ]),
     ("src/console/pages/table", &[
         "backfill facts form mucked", "buy_in heading", "own_seats play", "action_bar", "regions", "page",

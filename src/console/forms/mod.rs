@@ -2,6 +2,7 @@
 //! confirmation page and any errors. A double click, a reload or a retry therefore never repeats a command.
 
 mod caps;
+mod currency;
 mod form;
 mod game;
 mod hands;
@@ -17,6 +18,7 @@ mod subject;
 mod wallets;
 
 use form::{Form, Subject};
+use maud::html;
 
 use super::context::PageContext;
 use super::html::widgets;
@@ -85,6 +87,7 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
     }
 
     values.set("request_id", page.id.clone());
+    currency::fill_currency(page, form, &details.suggestions, &mut values);
     match form.method {
         _ if name == game::START.name => game::fill_defaults(page, &mut values),
         "CreateTable" | "UpdateTable" => settings::fill_settings(&mut values, details.settings.as_ref()),
@@ -114,8 +117,11 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
             if stage == "edit" || details.problem.is_some() {
                 return Ok(render::input_page(page, form, &details, values, details.problem.as_ref()));
             }
-            let repeat = repeat::warn_of_equal_payment(page, form).await;
-            Ok(render::confirmation_page(page, form, &details, values, repeat.as_ref()))
+            let warnings = html! {
+                @if let Some(repeat) = repeat::warn_of_equal_payment(page, form).await { p.notice.warn { (repeat) } }
+                @if let Some(it) = currency::ask_about_new_currency(page, form, &details.suggestions).await { (it) }
+            };
+            Ok(render::confirmation_page(page, form, &details, values, &warnings))
         }
     }
 }
@@ -123,9 +129,13 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
 /// Shows the review's question, or runs the form at once if there is nothing to ask.
 async fn ask_or_run_form(page: &PageContext, form: &Form) -> PageResult {
     let details = load_subject_details(page, form).await?;
+    let about_currency = currency::ask_about_new_currency(page, form, &details.suggestions).await;
     match review::render_question(page, form, &details) {
-        Ok(Some(question)) => Ok(render::question_page(page, form, &details, &page.params, &question)),
-        Ok(None) => run_form(page, form).await,
+        Ok(None) if about_currency.is_none() => run_form(page, form).await,
+        Ok(about_settings) => {
+            let question = html! { (about_settings.unwrap_or_default()) (about_currency.unwrap_or_default()) };
+            Ok(render::question_page(page, form, &details, &page.params, &question))
+        }
         Err(problem) => show_problem(page, form, &problem).await,
     }
 }

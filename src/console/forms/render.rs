@@ -89,7 +89,7 @@ pub fn confirmation_page(
     form: &Form,
     subject: &SubjectDetails,
     values: &Params,
-    warning: Option<&Markup>,
+    warnings: &Markup,
 ) -> Response {
     let names_currency = |field: &Field| field.kind == FieldKind::Currency && subject.suggestions.has_currencies;
     let given = form.fields.iter().filter(|field| values.has(field.name) || names_currency(field));
@@ -104,10 +104,7 @@ pub fn confirmation_page(
     let balance = subject.balance.clone().map(|balance| ("Balance now", balance));
     let facts: Vec<_> = entered.chain(subject.facts.iter().cloned()).chain(balance).collect();
 
-    let question = html! {
-        @if let Some(warning) = warning { p.notice.warn { (warning) } }
-        (widgets::definition_list(&facts))
-    };
+    let question = html! { (warnings) (widgets::definition_list(&facts)) };
     question_page(page, form, subject, values, &question)
 }
 
@@ -119,13 +116,17 @@ pub fn question_page(
     values: &Params,
     question: &Markup,
 ) -> Response {
-    let given = form.fields.iter().filter(|field| values.has(field.name));
+    // `form.js` needs the currency even if it is the default one.
+    let names_currency = |field: &Field| field.kind == FieldKind::Currency && subject.suggestions.has_currencies;
+    let given = form.fields.iter().filter(|field| values.has(field.name) || names_currency(field));
     // "Change" would be ambiguous beside "Change the settings".
     let back = if review::applies_to(form) { "Back to the form" } else { "Change" };
     let content = html! {
         (question)
         @for field in given { (widgets::hidden_input(field.name, values.get(field.name))) }
-        p.buttons { (confirm_button(form)) button name="stage" value="edit" { (back) } (cancel_link(subject)) }
+        p.buttons {
+            (confirm_button(form)) button name="stage" value="edit" formnovalidate { (back) } (cancel_link(subject))
+        }
     };
     render_form_page(page, form, subject, values, "Is this right?", &content)
 }
@@ -178,6 +179,7 @@ fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool
     let invalid = error.map(|_| "true");
     let keyboard = (field.kind == FieldKind::Number).then_some("numeric");
     let has_autocomplete = field.kind == FieldKind::Player && !suggestions.players.is_empty();
+    let is_currency = field.kind == FieldKind::Currency;
     let has_picker = field.kind == FieldKind::Players && !suggestions.players.is_empty();
 
     html! {
@@ -195,8 +197,13 @@ fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool
                     }
                 } @else {
                     input id=(name) name=(name) value=(value) inputmode=[keyboard] autocapitalize="off"
-                        list=[has_autocomplete.then_some("known-players")]
+                        list=[has_autocomplete.then_some("known-players").or(is_currency.then_some("known-currencies"))]
                         required[field.is_required] autofocus[has_focus] aria-describedby=(note) aria-invalid=[invalid];
+                }
+            }
+            @if is_currency {
+                datalist id="known-currencies" {
+                    @for name in &suggestions.currencies.names { option value=(format::currency_label(name)) {} }
                 }
             }
             @if has_picker {

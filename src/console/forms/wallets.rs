@@ -114,5 +114,9 @@ async fn collect_rake(page: &PageContext) -> PageResult {
 
 pub fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) -> Response {
     let wallet = wallet.unwrap_or_default();
-    redirect_to_result(page, "/player", &[("id", &wallet.player_id), ("currency", &wallet.currency)])
+    redirect_to_result(
+        page,
+        "/player",
+        &[("id", &wallet.player_id), ("currency", page.link_to_currency(&wallet.currency))],
+    )
 }

@@ -8,7 +8,15 @@ use crate::console::context::PageContext;
 use crate::console::http::{encode_query, url};
 
 pub fn player(page: &PageContext, id: &str, currency: &str) -> Markup {
-    let to = url("/player", &[("id", id), ("currency", currency)]);
+    player_at(page, id, &url("/player", &[("id", id), ("currency", page.link_to_currency(currency))]))
+}
+
+/// Renders a link that leaves it to the player's page to select one of their currencies.
+pub fn player_in_any_currency(page: &PageContext, id: &str) -> Markup {
+    player_at(page, id, &url("/player", &[("id", id)]))
+}
+
+fn player_at(page: &PageContext, id: &str, to: &str) -> Markup {
     html! { @if page.may_see_player(id) { a href=(to) { (format::text(id)) } } @else { (format::text(id)) } }
 }
 
@@ -67,5 +75,5 @@ pub fn csv_button(list: &str, query: &[(&str, &str)]) -> Markup {
 
 /// Renders a CSV download button that copies the parameters in `names` from the current page.
 pub fn csv_button_with_params(page: &PageContext, list: &str, names: &[&str]) -> Markup {
-    csv_button(list, &names.iter().map(|name| (*name, page.params.get(name))).collect::<Vec<_>>())
+    csv_button(list, &names.iter().map(|name| (*name, page.params.get_for_link(name))).collect::<Vec<_>>())
 }

@@ -84,7 +84,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     let notices = render_notices(report.coverage, total.provisional, total.standby_behind);
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
     if opening.total == 0 && total.deposits == 0 {
-        return Ok(render_no_chips(&notices, OWED_NOTE));
+        return Ok(render_no_chips(page, &notices, OWED_NOTE));
     }
 
     let flows = [
@@ -148,7 +148,7 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
     let total = report.total.unwrap_or_default();
     let notices = render_notices(report.coverage, total.provisional, total.standby_behind);
     if [total.opening.unwrap_or_default().total, total.deposits, total.bonuses, total.refunds] == [0; 4] {
-        return Ok(render_no_chips(&notices, STATEMENT_NOTE));
+        return Ok(render_no_chips(page, &notices, STATEMENT_NOTE));
     }
 
     let figures = |row: &pb::StatementRow| {
@@ -181,8 +181,8 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
 }
 
 /// Replaces a report whose figures are all zero.
-fn render_no_chips(notices: &Markup, note: &str) -> Markup {
-    html! { (notices) p.empty { "There were no chips in this period." } p.muted { (note) } }
+fn render_no_chips(page: &PageContext, notices: &Markup, note: &str) -> Markup {
+    html! { (notices) p.empty { "There were no chips" (page.in_currency()) " in this period." } p.muted { (note) } }
 }
 
 fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool, is_standby_behind: bool) -> Markup {

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
-use super::{books, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, wallets};
-use crate::client::{Pager, Problem, ProblemKind};
+use super::{books, downloads, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, wallets};
+use crate::client::Pager;
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
@@ -16,7 +16,6 @@ use crate::lists::{Column, csv_header, csv_row, records, reports};
 use crate::pb;
 
 const PAGE_SIZE: i32 = 1000;
-const MAX_BYTES: usize = 64 << 20;
 
 /// Defines the function `file`, which serves a list as CSV. Each entry gives the list's name, its columns and its API
 /// call. The expression after `=>` returns the rows of one response, and whether they are complete.
@@ -38,7 +37,8 @@ macro_rules! lists {
                         sheet.add_rows($context, Vec::from_iter(rows), is_complete).await?;
                     }
 
-                    let name = format!("{}{}.csv", $name, if sheet.is_complete { "" } else { "-incomplete" });
+                    let suffix = if sheet.is_complete { "" } else { "-incomplete" };
+                    let name = format!("{}{suffix}.csv", downloads::name_with_scope($context, $name));
                     Ok(http::download_response(&name, "text/csv; charset=utf-8", sheet.text))
                 }.boxed(),)+
                 _ => std::future::ready(Err(http::not_found())).boxed(),
@@ -90,9 +90,7 @@ fn hands_request(page: &PageContext) -> PageResult<pb::ListHandsRequest> {
 
 /// As on the command line, a player's transfers cover all currencies unless one is named, which can be `(default)`.
 fn transfers_request(page: &PageContext) -> pb::ListTransfersRequest {
-    let names_currency =
-        page.params.pairs().iter().any(|&(name, value)| name == "currency" && !value.trim().is_empty());
-    pb::ListTransfersRequest { all_currencies: !names_currency, ..player::transfers_request(page) }
+    pb::ListTransfersRequest { all_currencies: page.currency().is_empty(), ..player::transfers_request(page) }
 }
 
 fn table_changes_request(page: &PageContext) -> pb::ListTableChangesRequest {
@@ -129,7 +127,6 @@ impl<R> CsvBuilder<R> {
 
         self.is_complete &= is_complete;
         self.text.extend(rows.into_iter().map(|row| csv_row(self.columns, &row, &page.console.time_zone, &self.names)));
-        let why = "this file would be larger than 64 MiB: choose fewer days, or use the command line";
-        if self.text.len() > MAX_BYTES { Err(Problem::new(ProblemKind::Refused, why)) } else { Ok(()) }
+        downloads::check_size(&self.text)
     }
 }

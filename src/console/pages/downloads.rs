@@ -1,11 +1,18 @@
-//! Serves a hand's evidence file and exports as downloads.
+//! Serves evidence files and exports of hands as downloads, and names the files of lists.
 
+use super::days;
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::{PageContext, with_timeout};
 use crate::console::http::{self, PageResult};
-use crate::engine::Micros;
+use crate::engine::{Currency, Micros};
 use crate::ledger::HandId;
 use crate::pb::{self, ExportFormat};
+
+/// A file is built in memory, so that a failure never leaves a truncated one that looks complete.
+const MAX_BYTES: usize = 64 << 20;
+/// The lists that take a period. The others cover everything up to today.
+const LISTS_WITH_PERIOD: [&str; 8] =
+    ["books", "hands", "pair", "payments", "quick-losses", "results", "statement", "suspicious"];
 
 pub struct Export {
     pub label: &'static str,
@@ -21,6 +28,26 @@ pub const EXPORTS: [Export; 4] = [
     Export { label: "JSON", file: "hand.jsonl", supports_voided: true, format: ExportFormat::JsonLines },
     Export { label: "CSV", file: "hand.csv", supports_voided: true, format: ExportFormat::Csv },
 ];
+
+pub fn check_size(text: &str) -> PageResult<()> {
+    let why = "this file would be larger than 64 MiB: choose fewer days, or use the command line";
+    if text.len() > MAX_BYTES { Err(Problem::new(ProblemKind::Refused, why)) } else { Ok(()) }
+}
+
+/// Returns the name of a list's file with its currency and period, such as `books-eur-2027-01-01-to-2027-01-31`.
+pub fn name_with_scope(page: &PageContext, list: &str) -> String {
+    let currency = match (list, page.currency()) {
+        ("hands" | "payments" | "tables", _) | ("transfers", "") => "all-currencies",
+        ("opened-decks" | "staff-records" | "table-history", _) => "",
+        (_, http::DEFAULT_CURRENCY) => "default-currency",
+        (_, name) => Currency::new(name).map_or("", |_| name),
+    };
+    let period = days::describe_period(page).filter(|_| LISTS_WITH_PERIOD.contains(&list));
+    let (first, last) = period.unwrap_or_else(|| (None, page.today().to_string()));
+
+    let parts = [list, currency, &first.unwrap_or_default(), "to", &last];
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("-").replace(' ', "T").replace(':', "")
+}
 
 pub async fn serve_file(page: &PageContext, id: &str, name: &str) -> PageResult {
     let request = pb::GetHandRequest { hand_id: id.to_owned(), as_player: page.impersonated_player_id() };

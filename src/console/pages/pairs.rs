@@ -53,7 +53,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
         @if pair.hand_count > 0 { (render_summary(page, &pair)) }
         (widgets::coverage_warning(report.coverage))
         @let columns = ["Hand", "Settled", "Table", &result];
-        (widgets::data_table(columns, rows, "They shared no hand."))
+        (widgets::data_table(columns, rows, &format!("They shared no hand{} in this period.", page.in_currency())))
         (links::pager(page, "hands", &report.next_page_token))
         @if !report.hands.is_empty() { (links::csv_button_with_params(page, "pair", &FILTER.map(|(name, _)| name))) }
     })
@@ -97,7 +97,7 @@ async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
     let request = suspicious_pairs_request(page)?;
     let report = call!(page, reports.list_suspicious_pairs(request))?;
 
-    let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get(name)));
+    let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get_for_link(name)));
     Ok(html! {
         (widgets::coverage_warning(report.coverage))
         @for pair in &report.pairs {
@@ -109,7 +109,9 @@ async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
             }
         }
         @if report.pairs.is_empty() {
-            section.panel { p.empty { "No pair stands out. That is no proof of an honest room." } }
+            section.panel {
+                p.empty { "No pair stands out" (page.in_currency()) ". That is no proof of an honest room." }
+            }
         }
         (links::pager(page, "pairs", &report.next_page_token))
         @if !report.pairs.is_empty() { (links::csv_button("suspicious", &[from, to, currency])) }

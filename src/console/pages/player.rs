@@ -22,7 +22,7 @@ pub async fn page(page: &PageContext) -> PageResult {
         return Ok(http::redirect("/players"));
     }
 
-    let currency = page.params.get("currency");
+    let currency = page.currency();
     let is_house = id == HOUSE;
     let all = pb::ListWalletsRequest {
         player_id: id.into(),
@@ -31,7 +31,7 @@ pub async fn page(page: &PageContext) -> PageResult {
         ..Default::default()
     };
     let wallets = wallets::render_list(page, all).await?;
-    let filter = pb::HandFilter { player_id: id.into(), currency: currency.into(), ..Default::default() };
+    let filter = pb::HandFilter { player_id: id.into(), all_currencies: true, ..Default::default() };
     let wallet = [("player_id", id), ("currency", currency)];
     let sessions = async { panel("Sessions", render_sessions(page).await) };
 
@@ -77,7 +77,7 @@ pub fn shown_player_id(page: &PageContext) -> &str {
 }
 
 fn wallet_query(page: &PageContext) -> [(&str, &str); 2] {
-    [("id", shown_player_id(page)), ("currency", page.params.get("currency"))]
+    [("id", shown_player_id(page)), ("currency", page.currency())]
 }
 
 async fn render_sessions(context: &PageContext) -> PageResult<Markup> {
@@ -115,7 +115,7 @@ async fn render_sessions(context: &PageContext) -> PageResult<Markup> {
             @let caption = "The figures and the running result are those of the sessions below.";
             (charts::running_total_chart(results, caption))
         }
-        (widgets::data_table(headings, rows, "No sessions."))
+        (widgets::data_table(headings, rows, &format!("No sessions{}.", context.in_currency())))
         (links::pager(context, "sessions", &page.next_page_token))
         @if !page.sessions.is_empty() { (links::csv_button("sessions", &wallet_query(context))) }
     })
@@ -159,7 +159,7 @@ async fn render_transfers(context: &PageContext) -> PageResult<Markup> {
     }
     let headings = ["Time", "Kind", "Table or reference", "#Amount", "#Balance"];
     Ok(html! {
-        (widgets::data_table(headings, rows, "No transfers."))
+        (widgets::data_table(headings, rows, &format!("No transfers{}.", context.in_currency())))
         (links::pager(context, "transfers", &page.next_page_token))
         @if !page.transfers.is_empty() { (links::csv_button("transfers", &query)) }
     })

@@ -21,7 +21,7 @@ pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
         }
         (widgets::coverage_warning(report.coverage))
         @for one in &report.losses { (render_loss(page, one)) }
-        @if report.losses.is_empty() { p.empty { "No quick loss was found." } }
+        @if report.losses.is_empty() { p.empty { "No quick loss was found" (page.in_currency()) "." } }
         (links::pager(page, "quick-losses", &report.next_page_token))
         @if !report.losses.is_empty() {
             (links::csv_button_with_params(page, "quick-losses", &["from", "to", "currency"]))

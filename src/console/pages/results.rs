@@ -61,6 +61,7 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
         [player, format::text(&row.display_name), hands, bought, cashed, rake, format::gain_or_loss(row.result)]
     };
 
+    let none = format!("Nobody has played{} in this period.", page.in_currency());
     let headings = ["Player", "Name", "#Hands", "#Bought in", "#Cashed out", "#Rake", "#Result"];
     Ok(html! {
         (widgets::coverage_warning(report.coverage))
@@ -70,10 +71,9 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
             ("Cashed out", amount(report.total_cashed_out)),
             ("Rake", amount(report.total_rake)),
         ]))
-        (widgets::data_table(headings, report.results.iter().map(row), "Nobody has played."))
+        (widgets::data_table(headings, report.results.iter().map(row), &none))
         (links::pager(page, "results", &report.next_page_token))
         p.muted {
-            @if !report.currency.is_empty() { "Amounts are in " (report.currency) ". " }
             "A result comes from the hands, and is after the rake. It differs from cash-outs less buy-ins if the "
             "player had a seat at the start or the end of the period."
         }

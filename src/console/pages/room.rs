@@ -28,8 +28,7 @@ pub async fn page(page: &PageContext) -> PageResult {
             div.buttons {
                 @if page.may_call("Deposit") { (links::form_button(page, "CreateTable", "new-game", "New game", &[])) }
                 (links::form_button(page, "CreateTable", "create-table", "New table", &[]))
-                @let currency = page.params.get("currency");
-                (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", currency)]))
+                (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", page.currency())]))
                 (staff::stop_or_resume_button(page))
             }
         }
@@ -127,19 +126,54 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
     let figures =
         [("Hands today", today.hand_count), ("Rake today", today.rake), ("Rake in 7 days", report.total_rake)];
     Ok(html! {
+        (render_currency_note(page))
         (widgets::coverage_warning(report.coverage))
         (widgets::render_key_figures(&figures.map(|(name, value)| (name, amount(value)))))
         @if report.hand_count > 0 { (charts::bar_chart(&bars)) }
-        @else { p.empty { "No hand was played in the last 7 days." } }
+        @else { p.empty { "No hand was played" (page.in_currency()) " in the last 7 days." } }
         (links::csv_button_with_params(page, "rake", &["currency"]))
     })
 }
 
-async fn render_books(page: &PageContext) -> PageResult<Markup> {
+fn render_currency_note(page: &PageContext) -> Markup {
+    html! { @if !page.currency().is_empty() { p.muted { "The figures are" (page.in_currency()) "." } } }
+}
+
+/// Returns the books of the page's currency, and the name and difference of each currency whose books differ.
+async fn fetch_books(page: &PageContext) -> PageResult<(pb::CurrencyBooks, Vec<(String, i64)>)> {
+    let split = |books: pb::GetBooksResponse| {
+        let pb::GetBooksResponse { deposits, withdrawals, in_wallets, at_seats, .. } = books;
+        let pb::GetBooksResponse { uncollected_rake, in_house_wallet, difference, .. } = books;
+        let first = pb::CurrencyBooks {
+            currency: String::new(),
+            deposits,
+            withdrawals,
+            in_wallets,
+            at_seats,
+            uncollected_rake,
+            in_house_wallet,
+            difference,
+        };
+        (first, books.other_currencies)
+    };
+
+    let request = pb::GetBooksRequest { all_currencies: true, ..Default::default() };
+    let (default, named) = split(call!(page, reports.get_books(request))?);
+    let all = [vec![default], named].concat();
+    let differences =
+        all.iter().filter(|it| it.difference != 0).map(|it| (it.currency.clone(), it.difference)).collect();
+
     let currency = page.param("currency");
-    let request = pb::GetBooksRequest { all_currencies: currency.is_empty(), currency };
-    let books = call!(page, reports.get_books(request))?;
-    let others_that_differ: Vec<_> = books.other_currencies.iter().filter(|other| other.difference != 0).collect();
+    let shown = match all.into_iter().find(|books| books.currency == currency) {
+        Some(books) => books,
+        // The list of other currencies has a limit.
+        None => split(call!(page, reports.get_books(pb::GetBooksRequest { currency, all_currencies: false }))?).0,
+    };
+    Ok((shown, differences))
+}
+
+async fn render_books(page: &PageContext) -> PageResult<Markup> {
+    let (books, differences) = fetch_books(page).await?;
     let facts = [
         ("Deposits", books.deposits),
         ("Withdrawals", books.withdrawals),
@@ -150,14 +184,19 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     ];
 
     Ok(html! {
-        @for other in &others_that_differ {
-            p.notice.bad { "The books of " (other.currency) " differ by " (amount(other.difference)) ". Run an audit." }
+        (render_currency_note(page))
+        @for (currency, difference) in &differences {
+            p.notice.bad {
+                "The books" @if !currency.is_empty() || !page.currency().is_empty() {
+                    " of " (format::currency_label(currency))
+                }
+                " differ by " (amount(*difference)) ". Run an audit."
+            }
         }
-        @if books.difference != 0 {
-            p.notice.bad { "The books differ by " (amount(books.difference)) ". Run an audit." }
+        @if differences.is_empty() {
+            @if books.deposits == 0 { p.notice { "Nothing was deposited" (page.in_currency()) " yet." } }
+            @else { p.notice.good { "Every chip is accounted for." } }
         }
-        @else if books.deposits == 0 { p.notice { "Nothing was deposited yet." } }
-        @else if others_that_differ.is_empty() { p.notice.good { "Every chip is accounted for." } }
         div.sums { (widgets::definition_list(&facts.map(|(name, value)| (name, amount(value))))) }
     })
 }

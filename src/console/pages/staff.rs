@@ -57,7 +57,7 @@ fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) 
         match record.kind() {
             Kind::TournamentPaused | Kind::TournamentResumed => names.link(page, &record.subject),
             Kind::PlayStopped | Kind::PlayResumed => widgets::plain_text("All tables"),
-            _ if has_case => links::player(page, &record.subject, ""),
+            _ if has_case => links::player_in_any_currency(page, &record.subject),
             _ => format::text(&record.subject),
         },
         format::text(&record.caller_name),
@@ -123,7 +123,7 @@ pub fn lapse_notice(page: &PageContext) -> Markup {
 pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageResult<Markup> {
     let open = cases::list_open_cases(page, player).await?;
     let id = ("player_id", player);
-    let currency = ("currency", page.params.get("currency"));
+    let currency = ("currency", page.currency());
     let end = if open.len() > 1 { "End this case" } else { "Reinstate" };
     let add = if open.is_empty() { "Suspend" } else { "Open another case" };
 

@@ -14,7 +14,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let content = html! {
         div.heading {
             h1 { "Players" }
-            (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", page.params.get("currency"))]))
+            (links::form_button(page, "Deposit", "deposit", "Deposit", &[("currency", page.currency())]))
         }
         (filter::render(page, &[("currency", "Currency")], &[]).await)
         (widgets::panel("Wallets", render_list(page, request).await))
@@ -32,7 +32,8 @@ pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest)
         [player, widgets::plain_text(format::currency_label(&wallet.currency)), widgets::amount(wallet.balance)]
     });
 
-    let none = "No wallet yet. A player's first deposit makes one.";
+    let in_currency = if is_for_all_players { context.in_currency() } else { String::new() };
+    let none = &format!("No wallet{in_currency} yet. A player's first deposit makes one.");
     Ok(html! {
         @if page.wallets.iter().all(|wallet| wallet.currency.is_empty()) {
             (widgets::data_table(["Player", "#Balance"], rows.map(|[player, _, balance]| [player, balance]), none))

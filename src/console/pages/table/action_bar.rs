@@ -89,7 +89,8 @@ fn status_and_table_buttons(
                 }
             }
             @if !is_open(table) && hand.is_none() && !page.player().is_empty() {
-                @let account = url("/player", &[("id", page.player()), ("currency", &settings.currency)]);
+                @let currency = page.link_to_currency(&settings.currency);
+                @let account = url("/player", &[("id", page.player()), ("currency", currency)]);
                 a.button.primary[moved_to.is_none()] href=(account) { "Your results" }
             }
             @if is_deal_due && page.may_call("Deal") && settings.deal_after.is_none() {

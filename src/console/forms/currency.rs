@@ -1,0 +1,54 @@
+//! The currency of a form: the one that it begins with, and the question before a new one is added.
+
+use maud::{Markup, html};
+
+use super::form::{FieldKind, Form};
+use crate::console::context::PageContext;
+use crate::console::html::format::{self, currency_label};
+use crate::console::http::Params;
+use crate::console::suggestions::Suggestions;
+use crate::pb;
+
+/// The number of the room's currencies that the question lists.
+const MAX_LISTED: usize = 5;
+
+fn field_name(form: &Form) -> Option<&'static str> {
+    form.fields.iter().find(|field| field.kind == FieldKind::Currency).map(|field| field.name)
+}
+
+/// Fills in a currency that the room uses, unless the address names one.
+pub fn fill_currency(page: &PageContext, form: &Form, suggestions: &Suggestions, values: &mut Params) {
+    if let Some(name) = field_name(form)
+        && values.get_for_link(name).is_empty()
+    {
+        values.set(name, suggestions.currencies.choose(&page.remembered_currency));
+    }
+}
+
+/// Renders a question if the form would add a currency to the room. A mistyped one could never be removed.
+pub async fn ask_about_new_currency(page: &PageContext, form: &Form, suggestions: &Suggestions) -> Option<Markup> {
+    let name = field_name(form).filter(|_| ["Deposit", "CreateTable"].contains(&form.method))?;
+    let currency = page.param(name);
+    let known = &suggestions.currencies.names;
+    if known.contains(&currency) || (known.is_empty() && currency.is_empty()) {
+        return None;
+    }
+
+    // The suggestions may lack a currency. The dealer itself rejects an invalid name.
+    let request = pb::ListWalletsRequest { currency: currency.clone(), page_size: 1, ..Default::default() };
+    if !call!(page, wallets.list_wallets(request)).ok()?.wallets.is_empty() {
+        return None;
+    }
+
+    let label = format::text(currency_label(&currency));
+    let listed: Vec<_> = known.iter().take(MAX_LISTED).map(|name| currency_label(name)).collect();
+    Some(html! {
+        p.notice.warn {
+            "The currency " b { (label) } " is new here, and its chips never mix with others. Check the spelling."
+            @if !listed.is_empty() {
+                " The room uses " (listed.join(", ")) @if known.len() > MAX_LISTED { " and others" } "."
+            }
+        }
+        div.field { label { input type="checkbox" required; " Add the currency " (label) } }
+    })
+}
