@@ -12,7 +12,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
-const SUCCESS_NOTICES: [(&str, &str); 25] = [
+const SUCCESS_NOTICES: [(&str, &str); 27] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -38,6 +38,8 @@ const SUCCESS_NOTICES: [(&str, &str); 25] = [
     ("pay-bonus", "The bonus is booked."),
     ("pay-refund", "The refund is booked."),
     ("resume-play", "The end of the stop is recorded."),
+    ("first-hand", "You can see no earlier hand at this table."),
+    ("last-hand", "You can see no later hand at this table."),
 ];
 
 pub(super) fn render_page(page: &PageContext, title: &str, content: &Markup) -> Response {
@@ -134,7 +136,8 @@ pub(super) fn render_error_page(page: Option<&PageContext>, problem: &Problem, m
     let content = html! {
         section.panel.narrow {
             h1 { (title) }
-            (widgets::error_notice(problem))
+            @if is_damage_for_auditor(page, problem) { (render_damage(problem)) }
+            @else { (widgets::error_notice(problem)) }
             @if may_reload { p { "Reload this page to try again. Nothing is done twice." } }
             p { a href="/" { "Back to the room" } }
         }
@@ -143,4 +146,21 @@ pub(super) fn render_error_page(page: Option<&PageContext>, problem: &Problem, m
     let mut response = render_document(page, title, &content);
     *response.status_mut() = status;
     response
+}
+
+/// The usual message for damaged records points to the audit, from which these visitors have probably come.
+fn is_damage_for_auditor(page: Option<&PageContext>, problem: &Problem) -> bool {
+    let has_own_advice = ["missingMonth", "committed"].iter().any(|key| problem.metadata_value(key).is_some());
+    problem.reason == "RECORD_DAMAGED" && !has_own_advice && page.is_some_and(|page| page.may_call("Reconcile"))
+}
+
+fn render_damage(problem: &Problem) -> Markup {
+    html! {
+        p.notice.bad role="alert" { "The stored records are damaged, so this page cannot be shown." }
+        p { "The dealer reports: " (format::text(&problem.message)) }
+        p {
+            "Keep a copy of the database as it is, and ask an operator to restore a backup. "
+            "The call " code { "GetHandRecords" } " returns a hand's records even if they are damaged."
+        }
+    }
 }

@@ -12,8 +12,8 @@ use super::context::PageContext;
 use super::http::{self, PageResult, Params, Response};
 use super::pages::table::{self, play};
 use super::pages::{
-    audit, books, csv, downloads, hand, hands, live, pairs, payments, player, results, room, search, sign_in, staff,
-    table_history, wallets,
+    audit, books, csv, downloads, hand, hands, live, neighbours, pairs, payments, player, results, room, search,
+    sign_in, staff, table_history, wallets,
 };
 use super::{Console, assets, currencies, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
@@ -79,6 +79,9 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
         (GET, ["hands"]) => hands::page(page).boxed(),
         (GET, &["hands", id]) => hand::page(page, id).boxed(),
         (GET, &["hands", id, "steps"]) => hand::serve_frames(page, id).boxed(),
+        (GET, &["hands", id, "previous"]) => neighbours::open_previous(page, id).boxed(),
+        (GET, &["hands", id, "next"]) => neighbours::open_next(page, id).boxed(),
+        (GET, &["export", file]) => hands::serve_export(page, file).boxed(),
         (GET, &["hands", id, file]) => downloads::serve_file(page, id, file).boxed(),
         (GET, ["players"]) => wallets::page(page).boxed(),
         (GET, ["player"]) => player::page(page).boxed(),

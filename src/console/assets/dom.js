@@ -10,6 +10,9 @@ export function byId(id) {
   return element;
 }
 
+/** The storage key of the last audit's result. A sign-out clears it. */
+export const AUDIT_KEY = "razz-audit";
+
 /** The path of this page, without a trailing slash. */
 export const here = location.pathname.replace(/\/+$/, "");
 

@@ -1,7 +1,7 @@
 // Signs in with the token in the URL fragment of an invitation link. The token stays inside this script, so the tab's
 // history never contains it, not even as form data to resubmit.
 
-import { byId } from "./dom.js";
+import { AUDIT_KEY, byId, stored } from "./dom.js";
 
 const main = byId("main");
 const form = byId("sign-in");
@@ -51,6 +51,7 @@ function takeToken() {
 
 // Signing out leads here, so `visitor.js` in the other tabs must check whether their visitor is still signed in.
 new BroadcastChannel("razz-visitor").postMessage("");
+stored("sessionStorage", AUDIT_KEY, "");
 
 addEventListener("hashchange", takeToken);
 if (!takeToken()) {

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::form::{Field, FieldKind, Form, Subject, redirect_to_result};
 use crate::console::context::PageContext;
 use crate::console::html::last_actions::LastActions;
-use crate::console::html::{cards, felt, format, widgets};
+use crate::console::html::{cards, felt, format, outcome, widgets};
 use crate::console::http::PageResult;
 use crate::console::layout;
 use crate::pb;
@@ -64,6 +64,9 @@ async fn open_deck(page: &PageContext) -> PageResult {
         div.heading { h1 { (title) } a.button href={ "/hands/" (hand.hand_id) } { "Back to the hand" } }
         p.notice.warn { "This page has cards that the players may not see. Your opening is recorded." }
         (felt::render_hand(&hand, &LastActions::default(), "", true))
+        @if hand.status() == pb::HandStatus::Settled {
+            (widgets::panel("Result", Ok(outcome::render_results(page, &hand))))
+        }
         (deck)
     };
     Ok(layout::render_page(page, &title, &content))

@@ -2,8 +2,9 @@
 
 use maud::{Markup, html};
 
-use super::cards;
 use super::format::{self, number};
+use super::{cards, links, widgets};
+use crate::console::context::PageContext;
 use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 
 /// Renders the outcome of a hand, or nothing while the hand is being played.
@@ -45,4 +46,26 @@ fn describe_pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
         }
         @if let Some(low) = low { " with " b.low { (low) } "." } @else { ", because the others folded." }
     }
+}
+
+/// Renders each player's cards, low and result, as far as `hand` shows them.
+pub fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
+    let rows = hand.players.iter().map(|player| {
+        let low = match (player.status(), cards::describe_low(player)) {
+            (Status::Folded, _) => "Folded".to_owned(),
+            (Status::Mucked, Some(low)) => format!("Mucked {low}"),
+            (Status::Mucked, None) => "Mucked".to_owned(),
+            (_, low) => low.unwrap_or_else(|| "Not shown".to_owned()),
+        };
+        let id = links::player(page, &player.player_id, &hand.currency);
+        let who = html! { (id) " " small { (format::text(&player.display_name)) } };
+        [
+            who,
+            cards::render_hand(player, &hand.common_card),
+            widgets::plain_text(&low),
+            format::gain_or_loss(player.won - player.paid_in),
+        ]
+    });
+
+    widgets::data_table(["Player", "Cards", "Low", "#Result"], rows, "")
 }

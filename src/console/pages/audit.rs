@@ -13,10 +13,15 @@ use crate::console::html::format::{self, count_with_noun};
 use crate::console::html::{links, widgets};
 use crate::console::http::{self, PageResult};
 use crate::console::layout;
+use crate::engine::Micros;
 use crate::evidence::Checkpoint;
+use crate::lists::csv_line;
 use crate::pb;
+use crate::text::escape_csv;
 
-const MAX_FINDINGS: usize = 200;
+const MAX_SHOWN_FINDINGS: usize = 200;
+/// The browser keeps the file, and has only a few megabytes for that.
+const MAX_SAVED_FINDINGS: usize = 5000;
 
 pub async fn page(page: &PageContext) -> PageResult {
     page.require_permission("Reconcile")?;
@@ -98,18 +103,42 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
         };
 
         findings.extend(message.findings);
-        findings.truncate(MAX_FINDINGS);
+        findings.truncate(MAX_SAVED_FINDINGS);
         warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
             let signature = check_signature(&page).await;
             let outcome = render_outcome(&page, &summary, &findings, &warnings, &message.not_checked, &signature);
-            return Some((outcome_line(outcome), None));
+            let csv = write_csv(&summary, &findings, &warnings, &message.not_checked);
+            return Some((format!("{}\n", json!({ "outcome": outcome.0, "csv": csv })), None));
         }
 
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
         Some((format!("{progress}\n"), Some((page, stream, findings, warnings))))
     });
     Ok(http::streaming_response(CONTENT_TYPE, lines))
+}
+
+/// Writes one row for each finding, each warning and each check that was skipped.
+fn write_csv(
+    summary: &pb::ReconcileSummary,
+    findings: &[pb::Finding],
+    warnings: &[String],
+    not_checked: &[String],
+) -> String {
+    let row = |fields: [&str; 6]| csv_line(&fields.map(escape_csv));
+    let note = |kind, text: &str| row([kind, text, "", "", "", ""]);
+
+    let mut csv = row(["kind", "text", "table_id", "hand_id", "player_id", "currency"]);
+    for it in findings {
+        csv += &row(["finding", &it.text, &it.table_id, &it.hand_id, &it.player_id, &it.currency]);
+    }
+    let unlisted = summary.finding_count - i64::try_from(findings.len()).unwrap_or_default();
+    if unlisted > 0 {
+        csv += &note("not_listed", &count_with_noun(unlisted, "further finding"));
+    }
+    csv.extend(warnings.iter().map(|text| note("warning", text)));
+    csv.extend(not_checked.iter().map(|text| note("not_checked", text)));
+    csv
 }
 
 /// What the console's verifier keys say about the stored checkpoint. The dealer may have other keys, or none.
@@ -173,7 +202,7 @@ fn render_outcome(
         @if scripted > 0 {
             p.notice.warn { "Not random: " (count_with_noun(scripted, "hand")) " with a scripted deck." }
         }
-        @for finding in findings {
+        @for finding in findings.iter().take(MAX_SHOWN_FINDINGS) {
             p {
                 (format::render_sentence(&finding.text)) " "
                 @if !finding.hand_id.is_empty() { a href={ "/hands/" (finding.hand_id) } { "See the hand" } }
@@ -189,9 +218,14 @@ fn render_outcome(
             @for what in not_checked { li { (format::render_sentence(what)) } }
         }
         p.muted {
-            @if findings.len() == MAX_FINDINGS { "Only the first " (MAX_FINDINGS) " findings are shown. " }
+            @if findings.len() > MAX_SHOWN_FINDINGS { "Only the first " (MAX_SHOWN_FINDINGS) " findings are shown. " }
             "To find what the owner of the database has rewritten, run " code { "razz-dealer reconcile" }
             " with a checkpoint that was kept outside."
+        }
+        div.below {
+            @let now = Some(pb::timestamp(Micros(page.console.world.now())));
+            span.muted { "This check ended at " (format::time(page, now)) "." }
+            p.buttons.save { a.button download={ "findings-" (page.today()) ".csv" } { "Download the findings" } }
         }
     }
 }

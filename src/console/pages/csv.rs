@@ -1,4 +1,4 @@
-//! Exports lists as CSV files, with the same columns as the command line. The whole list is read before the response
+//! Exports lists as CSV files, with the columns of the command line. The whole list is read before the response
 //! starts, so that a failure never leaves a truncated file that looks complete.
 
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
 use crate::lists::table_names::find_named_tables;
-use crate::lists::{Column, csv_header, csv_row, records, reports};
+use crate::lists::{Column, csv_header, csv_line, csv_row, records, reports};
 use crate::pb;
 
 const PAGE_SIZE: i32 = 1000;
@@ -28,7 +28,7 @@ macro_rules! lists {
             match name.strip_suffix(".csv") {
                 $(Some($name) => async move {
                     let mut request = $request;
-                    let mut sheet = CsvBuilder::new($columns);
+                    let mut sheet = CsvBuilder::from($columns);
                     (request.page_size, request.page_token) = (PAGE_SIZE, String::new());
                     let mut pages = Pager::new(request);
                     let fetch = |request| async move { call!($context, $service.$method(request)) };
@@ -51,7 +51,7 @@ lists! {
     context, page;
     "tables": records::TABLES, tables.list_tables(lobby::list_tables_request(context))
         => (page.tables.into_iter().map(split_off_settings), page.damaged_table_ids.is_empty());
-    "hands": records::HANDS, histories.list_hands(hands_request(context)?)
+    "hands": hands_sheet(context), histories.list_hands(hands_request(context)?)
         => (page.hands, page.damaged_hand_ids.is_empty());
     "wallets": records::WALLETS, wallets.list_wallets(wallets::list_wallets_request(context))
         => (page.wallets, true);
@@ -84,6 +84,24 @@ lists! {
         => (page.losses, is_report_complete(page.coverage));
 }
 
+/// The list of one player's hands also has their result, as on the screen.
+fn hands_sheet(page: &PageContext) -> CsvBuilder<pb::HandSummary> {
+    let mut sheet = CsvBuilder::from(records::HANDS);
+    let player = if page.params.has("player") { page.param("player") } else { page.caller.player_id.clone() };
+    if !player.is_empty() {
+        sheet.text = append_field(&sheet.text, "net");
+        sheet.last_cell = Some(Box::new(move |hand| {
+            let own = hand.players.iter().find(|dealt| dealt.player_id == player)?;
+            (hand.status() == pb::HandStatus::Settled).then_some(own.won - own.paid_in)
+        }));
+    }
+    sheet
+}
+
+fn append_field(line: &str, field: &str) -> String {
+    csv_line(&[line.strip_suffix("\r\n").unwrap_or(line), field])
+}
+
 fn hands_request(page: &PageContext) -> PageResult<pb::ListHandsRequest> {
     Ok(pb::ListHandsRequest { filter: Some(hands::parse_filter(page)?), ..Default::default() })
 }
@@ -109,24 +127,36 @@ fn is_report_complete(coverage: Option<pb::ReportCoverage>) -> bool {
     coverage.is_some_and(|it| it.pending_count == 0 && it.unreadable_count == 0)
 }
 
+type NumberOfRow<R> = Box<dyn Fn(&R) -> Option<i64> + Send + Sync>;
+
 struct CsvBuilder<R: 'static> {
     columns: &'static [Column<R>],
+    /// A further column, which depends on the request.
+    last_cell: Option<NumberOfRow<R>>,
     names: BTreeMap<String, String>,
     text: String,
     is_complete: bool,
 }
 
-impl<R> CsvBuilder<R> {
-    fn new(columns: &'static [Column<R>]) -> Self {
-        CsvBuilder { columns, names: BTreeMap::new(), text: csv_header(columns), is_complete: true }
+impl<R> From<&'static [Column<R>]> for CsvBuilder<R> {
+    fn from(columns: &'static [Column<R>]) -> Self {
+        CsvBuilder { columns, last_cell: None, names: BTreeMap::new(), text: csv_header(columns), is_complete: true }
     }
+}
 
+impl<R> CsvBuilder<R> {
     async fn add_rows(&mut self, page: &PageContext, rows: Vec<R>, is_complete: bool) -> PageResult<()> {
         let ids = find_named_tables(self.columns, &rows);
         lobby::add_table_names(page, &mut self.names, ids).await?;
 
         self.is_complete &= is_complete;
-        self.text.extend(rows.into_iter().map(|row| csv_row(self.columns, &row, &page.console.time_zone, &self.names)));
+        for row in rows {
+            let line = csv_row(self.columns, &row, &page.console.time_zone, &self.names);
+            self.text += &match &self.last_cell {
+                Some(cell) => append_field(&line, &cell(&row).map(|number| number.to_string()).unwrap_or_default()),
+                None => line,
+            };
+        }
         downloads::check_size(&self.text)
     }
 }

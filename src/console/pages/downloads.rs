@@ -78,12 +78,26 @@ async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) 
     let began = HandId(uuid::Uuid::try_parse(&hand.hand_id).unwrap_or_default().into_bytes()).began_at();
     let [start_time, end_time] = [began, Micros(began.0 + 1000)].map(|time| Some(pb::timestamp(time)));
     let filter = Some(pb::HandFilter { table_id: hand.table_id.clone(), start_time, end_time, ..Default::default() });
-    let request = pb::ExportHandsRequest {
-        format: format.into(),
-        filter,
-        as_player: viewer_id(page, hand),
-        ..Default::default()
-    };
+    export_hands(page, filter, viewer_id(page, hand), format).await
+}
+
+/// Serves all finished hands that `filter` selects, as the visitor may see them.
+pub async fn serve_list(page: &PageContext, filter: pb::HandFilter, file: &str) -> PageResult {
+    let export = EXPORTS.iter().find(|export| export.file == file).ok_or_else(http::not_found)?;
+    let as_player = if filter.player_id == page.player() { page.impersonated_player_id() } else { String::new() };
+
+    let text = export_hands(page, Some(filter), as_player, export.format).await?;
+    let name = file.replacen("hand", &format!("export-of-{}", name_with_scope(page, "hands")), 1);
+    Ok(http::download_response(&name, "application/octet-stream", text))
+}
+
+async fn export_hands(
+    page: &PageContext,
+    filter: Option<pb::HandFilter>,
+    as_player: String,
+    format: ExportFormat,
+) -> PageResult<String> {
+    let request = pb::ExportHandsRequest { format: format.into(), filter, as_player, ..Default::default() };
 
     let mut parts = call!(page, histories.export_hands(request))?;
     let mut text = String::new();
@@ -91,7 +105,9 @@ async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) 
     while let Some(part) = with_timeout("export_hands", parts.message()).await? {
         text.push_str(&part.text);
         hands += part.hand_count;
+        check_size(&text)?;
     }
 
-    if hands > 0 { Ok(text) } else { Err(Problem::new(ProblemKind::NotFound, "this hand has no such export for you")) }
+    let why = "there is nothing to export for you: a hand must be over, and only JSON and CSV have voided hands";
+    if hands > 0 { Ok(text) } else { Err(Problem::new(ProblemKind::NotFound, why)) }
 }

@@ -6,7 +6,7 @@ use super::evidence;
 use crate::console::context::PageContext;
 use crate::console::html::last_actions::LastActions;
 use crate::console::html::widgets::{self, amount, panel};
-use crate::console::html::{cards, felt, format, links};
+use crate::console::html::{felt, format, links, outcome};
 use crate::console::http::{self, PageResult};
 use crate::console::layout;
 use crate::console::steps::{Step, hand_after_step, pot_contributions, split_into_steps};
@@ -65,7 +65,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
         (render_replayer(page, &hand, &split_into_steps(&events), settings.self_service))
         (panel("Evidence", Ok(verdict.render_details(page, &hand))))
         @if matches!(hand.status(), HandStatus::Settled | HandStatus::PlayedOut) {
-            (panel("Result", Ok(render_results(page, &hand))))
+            (panel("Result", Ok(outcome::render_results(page, &hand))))
             div.columns { (render_pots(&hand)) }
         }
     };
@@ -143,31 +143,14 @@ fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], show
                         a href={ "?step=" (first_listed + LISTED_STEPS) } { "Later steps" }
                     }
                 }
+                p.buttons.neighbours {
+                    a.button href={ "/hands/" (hand.hand_id) "/previous" } { "Previous hand" }
+                    a.button href={ "/hands/" (hand.hand_id) "/next" } { "Next hand" }
+                }
             }
         }
         script type="module" src="/assets/replay.js" {}
     }
-}
-
-fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
-    let rows = hand.players.iter().map(|player| {
-        let low = match (player.status(), cards::describe_low(player)) {
-            (HandPlayerStatus::Folded, _) => "Folded".to_owned(),
-            (HandPlayerStatus::Mucked, Some(low)) => format!("Mucked {low}"),
-            (HandPlayerStatus::Mucked, None) => "Mucked".to_owned(),
-            (_, low) => low.unwrap_or_else(|| "Not shown".to_owned()),
-        };
-        let id = links::player(page, &player.player_id, &hand.currency);
-        let who = html! { (id) " " small { (format::text(&player.display_name)) } };
-        [
-            who,
-            cards::render_hand(player, &hand.common_card),
-            widgets::plain_text(&low),
-            format::gain_or_loss(player.won - player.paid_in),
-        ]
-    });
-
-    widgets::data_table(["Player", "Cards", "Low", "#Result"], rows, "")
 }
 
 fn render_pots(hand: &pb::Hand) -> Markup {

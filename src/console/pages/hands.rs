@@ -2,11 +2,12 @@
 
 use maud::{Markup, html};
 
+use super::downloads::{self, EXPORTS};
 use super::lobby::TableNames;
 use super::{days, filter};
 use crate::console::context::PageContext;
 use crate::console::html::{format, links, widgets};
-use crate::console::http::PageResult;
+use crate::console::http::{PageResult, url};
 use crate::console::layout;
 use crate::identity::Role;
 use crate::pb::{self, HandStatus};
@@ -16,13 +17,17 @@ pub async fn page(page: &PageContext) -> PageResult {
     let table = page.params.get("table");
     let names = TableNames::load(page, vec![table.to_owned()]).await;
     let hands = async { render_list(page, parse_filter(page)?, 30).await };
-    let fields = [("player", "Player"), ("from", "First day"), ("to", "Last day")];
+    let fields = [("player", "Player"), ("from", "First day"), ("to", "Last day"), ("at", "At about")];
     let content = html! {
         h1 { "Hands" @if uuid::Uuid::try_parse(table).is_ok() { " at " (names.link(page, table)) } }
         (filter::render(page, &fields[usize::from(page.has_role(Role::Player))..], &["table"]).await)
         section.panel id="hands" { (hands.await.unwrap_or_else(|why| widgets::error_notice(&why))) }
     };
     Ok(layout::render_page(page, "Hands", &content))
+}
+
+pub async fn serve_export(page: &PageContext, file: &str) -> PageResult {
+    downloads::serve_list(page, parse_filter(page)?, file).await
 }
 
 pub fn parse_filter(page: &PageContext) -> PageResult<pb::HandFilter> {
@@ -65,13 +70,20 @@ pub async fn render_list(context: &PageContext, filter: pb::HandFilter, page_siz
     });
 
     let last_heading = if player.is_empty() { "#Rake" } else { "#Result" };
-    let [table, from, to] = ["table", "from", "to"].map(|name| (name, context.params.get(name)));
+    let [table, from, to, at] = ["table", "from", "to", "at"].map(|name| (name, context.params.get(name)));
+    let query = [("player", player.as_str()), table, from, to, at];
     let headings = ["Hand", "Began", "Table", "Stakes", "Winner", "#Pot", last_heading];
     Ok(html! {
         (widgets::damage_notices("hand", &page.damaged_hand_ids))
         (widgets::data_table(headings, rows, "No hands."))
         (links::pager(context, "hands", &page.next_page_token))
-        @if !page.hands.is_empty() { (links::csv_button("hands", &[("player", &player), table, from, to])) }
+        @if !page.hands.is_empty() {
+            (links::csv_button("hands", &query))
+            p.buttons.save {
+                span.muted { "Export each finished hand as" }
+                @for export in &EXPORTS { a.button href=(url(&format!("/export/{}", export.file), &query)) { (export.label) } }
+            }
+        }
     })
 }
 

@@ -14,6 +14,7 @@ mod home;
 mod invitation;
 pub(super) mod live;
 mod lobby;
+pub(super) mod neighbours;
 pub(super) mod pairs;
 pub(super) mod payments;
 pub(super) mod player;

@@ -6,7 +6,7 @@ use super::days;
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, plain_text};
 use crate::console::html::{format, links};
-use crate::console::http::PageResult;
+use crate::console::http::{PageResult, url};
 use crate::pb;
 
 pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
@@ -31,6 +31,8 @@ pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
 
 fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
     let player = |id: &str| links::player(page, id, page.params.get("currency"));
+    let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get_for_link(name)));
+
     html! {
         div.suspicion {
             p {
@@ -47,6 +49,13 @@ fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
                 ("Steadiness", plain_text(&format!("{:.1}", loss.steadiness))),
             ]))
             (links::example_hands(&loss.hand_ids))
+            p.names {
+                @for id in &loss.receiver_ids {
+                    a href=(url("/pair", &[("a", &loss.player_id), ("b", id), from, to, currency])) {
+                        "All hands with " (format::text(id))
+                    }
+                }
+            }
         }
     }
 }

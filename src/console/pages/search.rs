@@ -11,7 +11,18 @@ use crate::console::layout;
 use crate::engine::PlayerId;
 use crate::pb;
 
+/// The search ends after the page on which it has found this many tables.
 const MAX_TABLES: usize = 25;
+const PAGE_SIZE: i32 = 500;
+/// Closed tables accumulate for ever, so one search reads only this many pages of them.
+const MAX_PAGES_WITH_CLOSED: usize = 4;
+
+#[derive(Default)]
+struct Matches {
+    tables: Vec<pb::TableSummary>,
+    /// The page token of the tables that were not searched, or an empty string.
+    older: String,
+}
 
 pub async fn page(page: &PageContext) -> PageResult {
     let text = page.params.get("q");
@@ -24,35 +35,43 @@ pub async fn page(page: &PageContext) -> PageResult {
 
     let request = pb::ListWalletsRequest { player_id: text.to_owned(), all_currencies: true, ..Default::default() };
     let wallets = ignore_not_found(call!(page, wallets.list_wallets(request)))?.unwrap_or_default().wallets;
-    // The text matches a player if they have a wallet. Link to the first of their currencies.
-    let player_currency = wallets.iter().map(|wallet| wallet.currency.as_str()).min();
-    let tables = ignore_not_found(find_tables_by_name(page, &text.to_lowercase()).await)?.unwrap_or_default();
+    // The text matches a player if they have a wallet.
+    let is_player = !wallets.is_empty();
+    let Matches { tables, older } =
+        ignore_not_found(find_tables(page, &text.to_lowercase()).await)?.unwrap_or_default();
 
     // If exactly one player or table matches, go straight to its page.
-    let content = match (player_currency, &tables[..]) {
-        (Some(currency), []) => {
-            return Ok(http::redirect(&http::url("/player", &[("id", text), ("currency", currency)])));
-        }
-        (None, [table]) => return Ok(http::redirect(&format!("/tables/{}", table.table_id))),
-        (None, []) => html! {
+    let content = match (is_player, &tables[..]) {
+        (true, []) if !page.params.has("tables") => return Ok(http::redirect(&http::url("/player", &[("id", text)]))),
+        (false, [table]) if older.is_empty() => return Ok(http::redirect(&format!("/tables/{}", table.table_id))),
+        (_, []) => html! {
             section.panel { p.empty {
                 "Nothing that you may see matches. Enter the whole id of a hand, table or player, or a part of the "
-                "name of an open table. In a player's id, upper and lower case differ. Display names, hand numbers "
+                "name of a table. In a player's id, upper and lower case differ. Display names, hand numbers "
                 "and references of payments cannot be searched."
             } }
-            @if page.may_call("SuspendPlayer") && PlayerId::new(text).is_some() {
-                p { "To suspend somebody who has no wallet yet, open their page: " (links::player(page, text, "")) }
+            @if page.may_call("SuspendPlayer") && PlayerId::new(text).is_some() && !is_player {
+                p {
+                    "To suspend somebody who has no wallet yet, open their page: "
+                    (links::player_in_any_currency(page, text))
+                }
             }
         },
         _ => html! {
-            @if let Some(currency) = player_currency {
-                (widgets::panel("Player", Ok(links::player(page, text, currency))))
-            }
+            @if is_player { (widgets::panel("Player", Ok(links::player_in_any_currency(page, text)))) }
             (widgets::panel("Tables", Ok(lobby::render_list(page, &tables, ""))))
-            @if tables.len() == MAX_TABLES { p.muted { "More tables may match. Enter more of the name." } }
         },
     };
-    Ok(layout::render_page(page, "Search", &html! { h1 { "Search for “" (format::text(text)) "”" } (content) }))
+
+    let content = html! {
+        h1 { "Search for “" (format::text(text)) "”" }
+        (content)
+        @if tables.len() >= MAX_TABLES { p.muted { "More tables may match. Enter more of the name." } }
+        @if !older.is_empty() {
+            p { "Older closed tables were not searched. " a href=(page.url_with("tables", &older)) { "Search them" } }
+        }
+    };
+    Ok(layout::render_page(page, "Search", &content))
 }
 
 /// Maps an error to `None` if the item does not exist, its ID is invalid, or the visitor may not see it.
@@ -73,16 +92,33 @@ async fn find_path_by_id(page: &PageContext, text: &str) -> PageResult<Option<St
     Ok(ignore_not_found(call!(page, tables.get_table(table)))?.map(|_| format!("/tables/{id}")))
 }
 
-async fn find_tables_by_name(context: &PageContext, part: &str) -> PageResult<Vec<pb::TableSummary>> {
-    let matches = |table: &pb::TableSummary| {
+/// Finds open tables first, and then closed ones, from the newest on.
+async fn find_tables(context: &PageContext, part: &str) -> PageResult<Matches> {
+    let has_name = |table: &pb::TableSummary| {
         format::table_name(&table.table_id, table.settings.as_ref()).to_lowercase().contains(part)
     };
-    let mut tables = Vec::new();
-    let mut pages = Pager::new(pb::ListTablesRequest { page_size: 500, all_currencies: true, ..Default::default() });
-    while tables.len() < MAX_TABLES
-        && let Some(page) = pages.next(|request| async move { call!(context, tables.list_tables(request)) }).await?
+    let request = pb::ListTablesRequest { page_size: PAGE_SIZE, all_currencies: true, ..Default::default() };
+    let fetch = |request| async move { call!(context, tables.list_tables(request)) };
+    let mut found = Matches::default();
+
+    let mut open = Pager::new(request.clone());
+    while !context.params.has("tables")
+        && found.tables.len() < MAX_TABLES
+        && let Some(page) = open.next(fetch).await?
     {
-        tables.extend(page.tables.into_iter().filter(matches).take(MAX_TABLES - tables.len()));
+        found.tables.extend(page.tables.into_iter().filter(has_name).take(MAX_TABLES - found.tables.len()));
     }
-    Ok(tables)
+
+    let page_token = context.param("tables");
+    let mut all = Pager::new(pb::ListTablesRequest { include_closed: true, page_token, ..request });
+    for _ in 0..MAX_PAGES_WITH_CLOSED {
+        let Some(page) = all.next(fetch).await? else { break };
+        let closed = page.tables.into_iter().filter(|table| table.status() == pb::TableStatus::Closed);
+        found.tables.extend(closed.filter(has_name));
+        found.older = page.next_page_token;
+        if found.tables.len() >= MAX_TABLES {
+            break;
+        }
+    }
+    Ok(found)
 }

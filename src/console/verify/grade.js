@@ -28,7 +28,8 @@ const MANY_HANDS =
 function flawOf({ file, hand, play, cut }) {
   if (hand.voided) return "it was voided";
   if (cut.hasRival) return "your receipts have another hand under its number";
-  if (cut.seats.some((seat) => timeOutsOf(hand.events, seat).length)) return "you were timed out";
+  const timeOuts = cut.seats.flatMap((seat) => timeOutsOf(hand.events, seat));
+  if (timeOuts.length) return timeOuts.every(({ away }) => away) ? "the dealer acted for you" : "you were timed out";
   if (play.dealt.every(({ seat = 0, position }) => !cut.seats.includes(seat) || play.known.has(position))) return "";
   return `your down cards are not proved${file.sealedCards ? " until razz-dealer verify --card-key opens them" : ""}`;
 }

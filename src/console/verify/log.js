@@ -41,7 +41,8 @@ export async function readKey(text) {
   expect(parts, "a key of the form NAME+ID+KEY. Copy the whole line, and nothing else");
   const [name, typed] = [readKeyName(parts[1]), fromBase64(parts[3])];
   const id = (await sha256(name, "\n", typed)).subarray(0, 4);
-  expect(typed[0] === 1 && toHex(id) === parts[2].toLowerCase(), "an Ed25519 key that matches its id. Copy it again");
+  const isIntact = typed[0] === 1 && toHex(id) === parts[2].toLowerCase();
+  expect(isIntact, "the key exactly as it was published. A character of this one is wrong, so copy it again");
   return { name, id, publicKey: typed.subarray(1) };
 }
 

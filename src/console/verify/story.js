@@ -40,7 +40,8 @@ const DEEDS = {
 function senderOf(record, event) {
   const [{ events, origin }, command] = [record, commandOf(record)];
   if (command.timedOut && event === events[events.indexOf(command) + 1]) {
-    return { note: `Timed out${command.timedOut.away ? " as away" : ""}. The dealer acted for the player.` };
+    const why = command.timedOut.away ? "Away or leaving" : "Timed out";
+    return { note: `${why}. The dealer acted for the player.` };
   }
 
   // A request causes only one event of its record. The others follow from the rules.

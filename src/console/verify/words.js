@@ -84,13 +84,22 @@ export function ownPlayers({ file, play, cut: { seats } }) {
   return play.players.filter((one) => (seats.length ? seats.includes(one.seat) : one.playerId === file.playerId));
 }
 
+/**
+ * Returns the user's seat, and whether the file proves all of its cards. Without a seat, any could be the user's.
+ * @param {Checked} checked
+ */
+function findOwnCards(checked) {
+  const [{ file, play }, players] = [checked, ownPlayers(checked)];
+  const own = players.find(({ playerId }) => playerId === file.playerId) ?? players.at(0);
+  return { own, areProved: (own ? play.dealsOf(own) : play.dealt).every(({ position }) => play.known.has(position)) };
+}
+
 /** @param {Checked} checked */
 function aboutOwnCards(checked) {
-  const [{ file, play }, players] = [checked, ownPlayers(checked)];
+  const [{ file, play }, { own, areProved }] = [checked, findOwnCards(checked)];
   if (!play.dealt.length) return "No cards were dealt.";
-  const own = players.find(({ playerId }) => playerId === file.playerId) ?? players.at(0);
   if (!own) return "This file is for no particular seat. Compare the cards below with those that you saw.";
-  if (play.dealsOf(own).every(({ position }) => play.known.has(position))) {
+  if (areProved) {
     const source = own.playerId === file.playerId ? "This file is" : "Your receipts are";
     return `${source} for seat ${own.seat}. Compare its cards below with those that you saw.`;
   }
@@ -111,9 +120,10 @@ function aboutTimeOuts({ opening, events }) {
     const timeOuts = timeOutsOf(events, seat);
     if (!timeOuts.length) return [];
     const actions = listText(timeOuts.map(({ action }) => forcedText(action)));
-    const line = `${seatText(opening, seat)} was timed out, and the dealer ${actions} for them.`;
+    const why = timeOuts.every(({ away }) => away) ? "was away or leaving the table" : "was timed out";
+    const line = `${seatText(opening, seat)} ${why}, and the dealer ${actions} for them.`;
     if (!timeOuts.some(({ away }) => away)) return line;
-    return `${line} The dealer need not wait for a player who is away. That they were away is only the house's word.`;
+    return `${line} The dealer need not wait for a player who is away or leaving. That is only the house's word.`;
   });
 }
 
@@ -150,7 +160,10 @@ function verdictOfProved(checked) {
     return { word: "PROVED", tone: "warn", title, lines, warnings };
   }
   const title = `Proved: this hand was ${hand.voided ? "voided" : "dealt and paid correctly"}`;
-  return { word: "PROVED", tone: "good", title, lines };
+  const { own, areProved } = findOwnCards(checked);
+  if (areProved) return { word: "PROVED", tone: "good", title, lines };
+  if (own) return { word: "PROVED", tone: "warn", title: `${title}. But your down cards are not proved`, lines };
+  return { word: "PROVED", tone: "plain", title: `${title}. Hidden cards were not checked`, lines };
 }
 
 /** @param {Outcome} outcome @returns {Verdict} */

@@ -99,8 +99,11 @@ function expectedOf(folder: string, name: string): string[] {
 }
 
 function checkWords({ name, word, isGreen, title, answer, warnings, text }: Answer, key: string) {
-  assert.equal(isGreen, word === "PROVED" && !warnings.length, name);
-  assert.equal(/paid/.test(title), isGreen && text.includes("Rake taken"), name);
+  const isFlawless = word === "PROVED" && !warnings.length;
+  const lacksOwnCards = answer.includes("down cards of your seat");
+  assert.equal(isGreen, isFlawless && !lacksOwnCards && !title.includes("Hidden cards were not checked"), name);
+  assert.equal(title.includes("your down cards are not proved"), isFlawless && lacksOwnCards, name);
+  assert.equal(/paid/.test(title), isFlawless && text.includes("Rake taken"), name);
   assert.match(text, word === "PROVED" ? /What is not provedThat the stakes/ : /^$/, name);
   if (word === "PROVED") assert.match(answer, /bets \d\S+ ante \d\S+ bring-in \d\S+ and (no rake|a rake of \d)/, name);
   const namesSigner = answer.includes(`signed with the key ${labelOf(key)}`);
