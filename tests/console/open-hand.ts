@@ -123,8 +123,8 @@ test("a loser is told if the replay will show mucked cards", async () => {
   const room = await Room.sandbox();
   const ann = await newPhone(room, "ann");
   const cases = [
-    [MuckedHands.OWNER, /^Muck losing hands$/, "show or muck your losing hand"],
-    [MuckedHands.PLAYERS_OF_THE_HAND, "(seen in replay)", "the replay shows mucked cards"],
+    [MuckedHands.OWNER, /^Muck losing hands$/, /You have lost.*muck to keep them hidden/],
+    [MuckedHands.PLAYERS_OF_THE_HAND, "(seen in replay)", /You have lost.*only the replay shows them/],
   ] as const;
 
   for (const [muckedHands, advanceLabel, prompt] of cases) {

@@ -82,8 +82,8 @@ test("eight players see two side pots and the common card", async () => {
   const dealt = await room.script(tableId, script, "Ac");
   await room.finish(dealt, ({ players }) => (isUnopened(players.map((it) => it.bet)) ? WILD : CALM));
   await watchWithoutTime(ann, tableId);
-  const pots = ["bob wins the main pot (240) with 5-4-3-2-A.", "cat wins side pot 1 (210) with 6-4-3-2-A."];
-  await shows(ann, "#winners", `${pots.join(" ")} ann wins side pot 2 (624) with 7-4-3-2-A.`);
+  const wins = ["ann wins 624 from side pot 2 with 7-4-3-2-A.", "bob wins 240 from the main pot with 5-4-3-2-A."];
+  await shows(ann, "#winners", `${wins.join(" ")} cat wins 210 from side pot 1 with 6-4-3-2-A.`);
   assert.equal(await cards(ann, ".own .counts"), "2s 3s 4s 7s Ac");
   for (const name of ["common-card", "after-common-card"]) {
     await measure(ann, name, OTHERS);

@@ -21,7 +21,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "cases currencies layout", "forms pages", "routes",
     ]),
     ("src/console/pages/table", &[
-        "backfill facts form mucked", "buy_in heading", "own_seats play", "action_bar", "regions", "page",
+        "backfill facts form mucked", "buy_in heading missed_turn", "own_seats play", "action_bar", "regions", "page",
     ]),
     ("src/cli", &[
         "exit", "files named output signals bytes console_server", "args progress", "admin audit lab office play serve",

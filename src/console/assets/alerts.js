@@ -17,6 +17,8 @@ let warning = "";
 let banner = "";
 /** @type {Status["seats"]} */
 let seats = {};
+/** The tables that have a tab in this browser. @type {string[]} */
+let shownTables = [];
 /** @type {AudioContext | undefined} */
 let audio;
 
@@ -55,15 +57,28 @@ function wakeAudio() {
   void audio.resume();
 }
 
+/**
+ * A link must not replace one table with another. So at a table, it opens a new tab, unless there is one already.
+ * @param {{ table: string, link: string }} turn
+ */
+function bannerFor({ table, link }) {
+  if (!document.getElementById("felt")) return link;
+  if (!shownTables.includes(table)) return link.replace("<a ", '<a target="_blank" ');
+  return `${link.replace(/^<a [^>]*/, "<a")} <span>in another tab</span>`;
+}
+
 function showTurns() {
   const turns = Object.entries(seats).flatMap(([table, seat]) => (seat?.turn ? [{ table, ...seat.turn }] : []));
-  const links = turns.filter(({ table }) => here.toLowerCase() !== `/tables/${table}`).map(({ link }) => link);
+  const elsewhere = turns.filter(({ table }) => here.toLowerCase() !== `/tables/${table}`);
+  const links = elsewhere.map(bannerFor);
   // Keep the current link until its turn ends, so that it does not change just as the player taps it.
   const first = links.find((link) => banner.startsWith(link)) ?? links[0] ?? "";
   const html = links.length > 1 ? `${first} <span>and ${links.length - 1} more</span>` : first;
   if (html !== banner) byId("turns").innerHTML = html;
   banner = html;
-  document.title = turns.length ? `Your turn · ${title}` : title;
+  // The title must lead the player to the right tab, so a table's own tab announces its turn alone.
+  const isAnnounced = elsewhere.length < turns.length || elsewhere.some(({ table }) => !shownTables.includes(table));
+  document.title = isAnnounced ? `Your turn · ${title}` : title;
   // Play the sound only once per turn, across all tabs.
   const rung = stored("localStorage", "razz-rung");
   if (!sound?.checked || audio?.state !== "running" || turns.every(({ id }) => rung.includes(`${id};`))) return;
@@ -75,6 +90,8 @@ function take(news) {
   if (news.kind === "update") return;
   if (news.kind === "status") {
     const { status } = news;
+    // A tab that an older console served does not send this.
+    shownTables = news.shownTables ?? [];
     // A new stream reports the tables gradually, so keep the previous state of those that it has not reported yet.
     const known = Object.entries(status.seats).map(([table, seat]) => [table, seat ?? seats[table]]);
     seats = { ...(status.isListed ? {} : seats), ...Object.fromEntries(known) };

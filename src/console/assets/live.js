@@ -173,6 +173,13 @@ async function play(event) {
 }
 
 byId("main").addEventListener("submit", (event) => void play(event));
+addEventListener("keydown", ({ key }) => {
+  const help = document.getElementById("how-to-play");
+  if (key === "Escape") help?.removeAttribute("open");
+});
+// A player's first press of Tab leads to their buttons, and not through the menu.
+const isFocusFree = document.activeElement === document.body;
+if (isFocusFree && document.querySelector("#felt .own")) byId("bar").focus({ preventScroll: true });
 // A list that shrinks is no longer scrolled to its end, so `draw` would stop following it.
 new ResizeObserver(([{ target }]) => target.scrollTo(0, target.scrollHeight)).observe(byId("events"));
 setInterval(() => {

@@ -17,7 +17,7 @@ import { readLines } from "./dom.js";
  */
 /** @typedef {Change | { trouble: string } | { end: string }} Update */
 /**
- * @typedef {{ kind: "status", status: Status, pages: string[] }
+ * @typedef {{ kind: "status", status: Status, pages: string[], shownTables: string[] }
  *   | { kind: "update", page: string, after: Watch, update: Update }
  *   | { kind: "offline" }
  *   | { kind: "signed-out" }} News
@@ -54,7 +54,8 @@ export async function readStream(signIn, watches, stop, tell) {
       if (seat?.deck && seat.deck.handId !== seats[table]?.deck?.handId) keepRoot(seat.deck);
     }
     seats = message.seats;
-    tell({ kind: "status", status: message, pages: [...served.keys()] });
+    const shownTables = [...watches.values()].map(({ table }) => table);
+    tell({ kind: "status", status: message, pages: [...served.keys()], shownTables });
   }
 
   for (let pause = 100; !stop.aborted; pause = Math.min(pause * 2, 2000)) {

@@ -24,7 +24,8 @@ const MAX_CHIPS: i64 = 1_000_000_000;
 const MAX_REBUYS: i64 = 100;
 const MAX_PLAYERS: usize = TableSettings::MAX_GUESTS;
 const TIME_TO_ACT: Duration = Duration { seconds: 60, nanos: 0 };
-const DEAL_AFTER: Duration = Duration { seconds: 5, nanos: 0 };
+/// After an early all-in, the streets take 2.8 seconds of this, and beginners need the rest to read all the cards.
+const DEAL_AFTER: Duration = Duration { seconds: 9, nanos: 0 };
 
 pub const START: Form = Form {
     name: "new-game",

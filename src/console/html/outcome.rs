@@ -1,4 +1,6 @@
-//! Describes who won each pot, and why. The text depends only on the hand, so later seat changes do not affect it.
+//! Describes who won what, and why. The text depends only on the hand, so later seat changes do not affect it.
+
+use std::cmp::Reverse;
 
 use maud::{Markup, html};
 
@@ -16,34 +18,52 @@ pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
         @if matches!(hand.status(), HandStatus::PlayedOut | HandStatus::Settled) {
             p data-result=(hand.hand_number) {
                 span.muted { "Hand " (hand.hand_number) ":" }
-                @for index in 0..hand.pots.len() { " " (describe_pot(hand, index, shows_id)) }
+                (describe_wins(hand, shows_id))
                 @if hand.rake > 0 { " " span.muted.nowrap { "House fee (rake): " (number(hand.rake)) "." } }
             }
         }
     }
 }
 
-fn describe_pot(hand: &pb::Hand, index: usize, shows_id: bool) -> Markup {
-    let shares = &hand.pots[index].winners;
-    let winners: Vec<_> = hand.players.iter().filter(|it| shares.iter().any(|share| share.seat == it.seat)).collect();
-    let amount = number(shares.iter().map(|share| share.amount).sum());
+/// Writes one sentence for each winner, with the largest win first. The winners of a single pot share a sentence.
+fn describe_wins(hand: &pb::Hand, shows_id: bool) -> Markup {
+    let mut winners: Vec<_> = hand.players.iter().filter(|player| pots_won_by(hand, player).next().is_some()).collect();
+    if hand.pots.len() == 1 {
+        return describe_win(&winners, "", shows_id);
+    }
+
+    winners.sort_by_key(|winner| Reverse(winner.won));
+    html! {
+        @for winner in winners {
+            @let pots = match pots_won_by(hand, winner).collect::<Vec<_>>()[..] {
+                [0] => " from the main pot".to_owned(),
+                [index] => format!(" from side pot {index}"),
+                ref several => format!(" from {} pots", several.len()),
+            };
+            (describe_win(&[winner], &pots, shows_id))
+        }
+    }
+}
+
+/// Returns the indices of the pots in which the player has a share.
+fn pots_won_by(hand: &pb::Hand, player: &pb::HandPlayer) -> impl Iterator<Item = usize> {
+    (0..hand.pots.len()).filter(|index| hand.pots[*index].winners.iter().any(|share| share.seat == player.seat))
+}
+
+fn describe_win(winners: &[&pb::HandPlayer], source: &str, shows_id: bool) -> Markup {
     // Use only hands that were shown, because the API sends a winner their own low even if they did not show it.
     let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
 
     html! {
         @for (place, winner) in winners.iter().enumerate() {
-            @if place > 0 { @if place + 1 == winners.len() { " and " } @else { ", " } }
+            @if place == 0 { " " } @else if place + 1 == winners.len() { " and " } @else { ", " }
             b { (format::name(&winner.display_name, &winner.player_id)) }
             @if shows_id && format::is_alias(&winner.display_name, &winner.player_id) {
                 " (" (format::text(&winner.player_id)) ")"
             }
         }
         @if winners.len() > 1 { " split " } @else { " wins " }
-        @match (index, hand.pots.len()) {
-            (_, 1) => { (amount) }
-            (0, _) => { "the main pot (" (amount) ")" }
-            _ => { "side pot " (index) " (" (amount) ")" }
-        }
+        (number(winners.iter().map(|winner| winner.won).sum())) (source)
         @if let Some(low) = low { " with " b.low { (low) } "." } @else { ", because the others folded." }
     }
 }

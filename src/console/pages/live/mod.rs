@@ -14,6 +14,7 @@ use maud::{Markup, html};
 use serde_json::{Map, Value, json};
 
 use super::table::buy_in::Funds;
+use super::table::missed_turn::MissedTurn;
 use super::table::regions::{render_felt, render_outcome, render_regions};
 use super::table::{backfill, mucked};
 use crate::client::{Problem, ProblemKind};
@@ -71,6 +72,7 @@ fn empty_update(resume: &str) -> Value {
 struct SentState {
     regions: HashMap<&'static str, String>,
     funds: Funds,
+    missed_turn: MissedTurn,
     /// The ID of the hand that `actions` belong to, or `None` before the first update.
     hand_id: Option<String>,
     actions: LastActions,
@@ -118,6 +120,7 @@ async fn build_update(
     mucked::hide_on_table(&mut table, page.player());
     mucked::hide_in_events(&mut message.events, page.player());
     sent.funds.refresh_amounts(page, &table).await;
+    Box::pin(sent.missed_turn.track(page, &table, &message.events)).await;
 
     // While a stream catches up, a message's events can belong to an earlier hand than the one in its table state.
     let events_hand_id = message.events_hand_id;
@@ -132,7 +135,7 @@ async fn build_update(
         .collect();
     let street_ms = runout::millis_per_street(&table, runout.len());
 
-    let mut regions = render_regions(page, &table, &sent.actions, &sent.funds, own_tables);
+    let mut regions = render_regions(page, &table, &sent.actions, &sent.funds, &sent.missed_turn, own_tables);
 
     // If these events end the previous hand, fetch that hand to show its winners, because the table no longer has it.
     if regions.winners.0.is_empty()

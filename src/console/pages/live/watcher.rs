@@ -192,7 +192,8 @@ impl TableWatcher {
         let mut update = empty_update(&self.resume);
         if let Some(table) = &self.latest {
             let own_tables = self.own_tables.borrow();
-            let regions = render_regions(&self.context, table, &self.sent.actions, &self.sent.funds, &own_tables);
+            let SentState { actions, funds, missed_turn, .. } = &self.sent;
+            let regions = render_regions(&self.context, table, actions, funds, missed_turn, &own_tables);
             let bar = regions.with_ids().into_iter().filter(|(id, _)| *id == "actions");
             update["regions"] = self.sent.record_changed_regions(bar).into();
         }

@@ -12,12 +12,15 @@ use crate::console::html::{felt, links, rules};
 use crate::console::http::url;
 use crate::pb::{self, ActionType};
 
+const TIMED_OUT: &str = "Your time ran out. ";
+
 pub fn render(
     page: &PageContext,
     table: &pb::Table,
     settings: &pb::TableSettings,
     offer: Option<&Offer>,
     other_table: Option<&pb::TableSummary>,
+    has_timed_out: bool,
 ) -> Markup {
     let own = own_seat(page, table);
     let hand = hand_in_progress(table);
@@ -34,10 +37,11 @@ pub fn render(
         && dealt.status() == pb::HandPlayerStatus::In
         && own.is_some_and(|own| !own.away())
     {
-        return pre_action_buttons(table, hand, dealt);
+        return pre_action_buttons(table, hand, dealt, has_timed_out);
     }
 
-    form::render_action_form(page, table, &status_and_table_buttons(page, table, settings, offer, other_table))
+    let content = status_and_table_buttons(page, table, settings, offer, other_table, has_timed_out);
+    form::render_action_form(page, table, &content)
 }
 
 /// Renders the bar's content for a visitor who has no action to choose in a hand.
@@ -47,11 +51,14 @@ fn status_and_table_buttons(
     settings: &pb::TableSettings,
     offer: Option<&Offer>,
     other_table: Option<&pb::TableSummary>,
+    has_timed_out: bool,
 ) -> Markup {
     let own = own_seat(page, table);
     // A player without chips is offered a buy-in instead of "Sit in", even one that they cannot afford.
     let must_buy_in_first = offer.is_some() && own.is_some_and(|own| own.chips <= 0);
+    let may_stay = own.is_some_and(own_seats::may_stay);
     let may_sit_in = match own {
+        _ if may_stay => true,
         // A player who still plays their cards needs no button. One who is away needs it even in a table's last hand.
         Some(own) if has_live_cards(table, own) => own.sitting_out && own.away(),
         Some(own) => own.sitting_out && is_open(table) && !must_buy_in_first,
@@ -70,16 +77,18 @@ fn status_and_table_buttons(
     let moved_to = other_table.filter(|_| !own_seats::may_seat_newcomers(table));
 
     html! {
-        span.prompt.urgent[may_sit_in || advice.is_some() || moved_to.is_some()] {
+        @let has_timed_out = has_timed_out && own.is_some() && is_open(table);
+        span.prompt.urgent[may_sit_in || advice.is_some() || moved_to.is_some() || has_timed_out] {
             @if let Some(advice) = advice { (advice) }
-            @else if moved_to.is_none() { (status_text(page, table, settings)) }
+            @else if moved_to.is_none() { @if has_timed_out { (TIMED_OUT) } (status_text(page, table, settings)) }
+            @else if table.status() == pb::TableStatus::Closed { "This table is closed." }
             @if let Some(other) = other_table { " " (own_seats::render_link(page, other)) }
         }
         div.moves {
             @if let Some(other) = moved_to {
                 a.button.primary href={ "/tables/" (other.table_id) } { "Go to your table" }
             }
-            @if may_sit_in { button.primary name="move" value="sit-in" { (sit_in_label(table)) } }
+            @if may_sit_in { button.primary name="move" value="sit-in" { (sit_in_label(table, may_stay)) } }
             @if let Some(offer) = shown_offer {
                 (offer.button())
                 @if offer.kind == OfferKind::Seat {
@@ -108,10 +117,11 @@ fn status_and_table_buttons(
 }
 
 /// Returns the label of the "Sit in" button, which names the stakes if they are about to change.
-fn sit_in_label(table: &pb::Table) -> String {
+fn sit_in_label(table: &pb::Table, is_leaving: bool) -> String {
+    let label = if is_leaving { "Stay" } else { "Sit in" };
     match heading::changed_stakes(table) {
-        None => "Sit in".to_owned(),
-        next => format!("Sit in (next hand {})", format::stakes(next)),
+        None => label.to_owned(),
+        next => format!("{label} (next hand {})", format::stakes(next)),
     }
 }
 
@@ -130,22 +140,22 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
         _ => "primary stay",
     };
     let is_bring_in = rules::is_legal(turn, ActionType::BringIn);
-    let why = if is_bring_in && rules::is_legal(turn, ActionType::Fold) {
-        ": open the betting, or fold"
+    let explanation = if is_bring_in && rules::is_legal(turn, ActionType::Fold) {
+        Some("Your turn: open the betting, or fold")
     } else if is_bring_in {
-        ": you must open the betting"
-    } else if felt::has_showdown(hand) && are_mucked_cards_seen(table) {
-        ": the replay shows mucked cards"
-    } else if felt::has_showdown(hand) && table.terms_changed {
-        ": others may see mucked cards"
-    } else if felt::has_showdown(hand) {
-        ": show or muck your losing hand"
+        Some("Your turn: you must open the betting")
+    } else if !felt::has_showdown(hand) {
+        None
+    } else if are_mucked_cards_seen(table) {
+        Some("You have lost. Show your cards, or muck: then only the replay shows them.")
+    } else if table.terms_changed {
+        Some("You have lost. Show your cards, or muck: the replay may still show them.")
     } else {
-        ""
+        Some("You have lost. Show your cards, or muck to keep them hidden.")
     };
 
     html! {
-        b.prompt.explains[!why.is_empty()] { "Your turn" (why) }
+        b.prompt.explains[explanation.is_some()] { (explanation.unwrap_or("Your turn")) }
         (hidden_input("hand_id", &hand.hand_id)) (hidden_input("seq", &hand.seq.to_string()))
         div.moves.three data-round=(betting_round_key(hand, turn.seat)) data-price=(bet_to_match(hand)) {
             @for legal in &turn.legal_actions {
@@ -160,11 +170,11 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
 
 /// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
 /// `advance.js`. The fold and call buttons are in the same positions as during the turn.
-fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
+fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer, has_timed_out: bool) -> Markup {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
 
     html! {
-        span.prompt { "Waiting for the others." }
+        span.prompt.urgent[has_timed_out] { @if has_timed_out { (TIMED_OUT) } "Waiting for the others." }
         div.moves.three data-round=(betting_round_key(hand, own.seat)) data-price=(bet_to_match(hand)) {
             @if own.stack > 0 && !felt::has_showdown(hand) {
                 button.quit type="button" data-advance="fold" { "Check/fold" }
@@ -221,6 +231,7 @@ fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettin
             "The table is closed. Any new seat appears here."
         }
         (_, None) if !is_open(table) => "The table is closed.",
+        (Some(own), _) if own_seats::may_stay(own) => "You leave after this hand, and the dealer acts for you.",
         (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
         (Some(own), _) if has_live_cards(table, own) && own.away() => "The dealer acts for you in this hand.",
         (Some(own), _) if own.sitting_out && own.chips > 0 && !has_live_cards(table, own) => {

@@ -6,6 +6,7 @@ pub(super) mod buy_in;
 pub(super) mod facts;
 mod form;
 mod heading;
+pub(super) mod missed_turn;
 pub(super) mod mucked;
 pub(super) mod own_seats;
 mod page;

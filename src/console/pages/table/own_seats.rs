@@ -17,7 +17,8 @@ pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
 
     html! {
         div.buttons {
-            @if let Some(own) = own_seat(page, table) {
+            // The action bar has the only button for a player who is leaving.
+            @if let Some(own) = own_seat(page, table).filter(|own| !may_stay(own)) {
                 @if is_open(table) && !own.sitting_out { (form("sit-out", "Sit out")) }
                 // New stakes need a longer label, so that button is in the list of players.
                 @if plays_last_hand(table, own) && heading::changed_stakes(table).is_none() {
@@ -28,6 +29,11 @@ pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
             }
         }
     }
+}
+
+/// Returns whether the player is leaving in a way that `SitIn` can cancel. The dealer refuses if staff removed them.
+pub const fn may_stay(player: &pb::TablePlayer) -> bool {
+    player.leaving && !player.plays_on
 }
 
 /// Returns whether the player sits out from the next hand, but still plays this one. The action bar then has no room

@@ -3,6 +3,7 @@
 use maud::html;
 
 use super::buy_in::Funds;
+use super::missed_turn::MissedTurn;
 use super::regions::render_regions;
 use super::{backfill, mucked, own_seats};
 use crate::client::{Problem, ProblemKind};
@@ -22,6 +23,8 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     let mut funds = Funds::default();
     funds.refresh_amounts(page, &table).await;
     let events = backfill::fetch_events(page, &table).await.unwrap_or_default();
+    let mut missed_turn = MissedTurn::default();
+    missed_turn.track(page, &table, &events).await;
 
     let own_tables = if own_seats::may_lack_seat(page, &table) {
         own_seats::list_tables(page).await.unwrap_or_default()
@@ -29,7 +32,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
         Vec::new()
     };
 
-    let regions = render_regions(page, &table, &LastActions::from_events(&events), &funds, &own_tables);
+    let regions = render_regions(page, &table, &LastActions::from_events(&events), &funds, &missed_turn, &own_tables);
 
     let content = html! {
         @if !page.player().is_empty() {

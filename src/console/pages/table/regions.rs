@@ -4,6 +4,7 @@ use maud::{Markup, html};
 
 use super::buy_in::{self, Funds, OfferKind};
 use super::facts::{hand_in_progress, has_free_seat, is_open, paused_level};
+use super::missed_turn::MissedTurn;
 use super::{action_bar, form, heading, own_seats};
 use crate::console::context::PageContext;
 use crate::console::html::last_actions::LastActions;
@@ -47,6 +48,7 @@ pub fn render_regions(
     table: &pb::Table,
     actions: &LastActions,
     funds: &Funds,
+    missed_turn: &MissedTurn,
     own_tables: &[pb::TableSummary],
 ) -> Regions {
     let settings = &table.settings.clone().unwrap_or_default();
@@ -57,7 +59,7 @@ pub fn render_regions(
         title: render_title(page, table, settings),
         felt: render_felt(page, table, actions, funds),
         own_seat: own_seats::render_buttons(page, table),
-        actions: action_bar::render(page, table, settings, offer.as_ref(), other_table),
+        actions: action_bar::render(page, table, settings, offer.as_ref(), other_table, missed_turn.has_timed_out()),
         last_hand: action_bar::last_hand_link(page, table),
         seats: render_seats(page, table, settings),
         terms: render_terms(table, settings),
