@@ -65,7 +65,7 @@ test("forms take what the console prints, and refuse what is ambiguous", async (
 
   const tableId = await room.table({}, { guests: { playerIds: ["a,b", "old;"] } });
   const changes: [Values, boolean, string[]?][] = [
-    [{ guests: "a,b ann; bob ; c;d old; z;" }, false, ["a,b", "ann", "bob", "c;d", "old;", "z;"]],
+    [{ guests: "a,b ann; bob ; c;d old; z;" }, false, ["a,b", "ann", "bob", "c;d", "old;", "z"]],
     [{ guests: "a,b ann, bob ann" }, false, ["a,b", "ann", "bob"]],
     [{ self_service: "on", time_to_act: "30 s" }, true, ["a,b", "ann", "bob"]],
     [{ private: "" }, true],

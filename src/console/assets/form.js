@@ -16,3 +16,11 @@ function replaceHistoryEntry() {
 
 currency?.addEventListener("input", replaceHistoryEntry);
 replaceHistoryEntry();
+
+// A page from the back/forward cache still has its request ID, so the dealer would take a new payment for a retry.
+addEventListener("pageshow", ({ persisted }) => {
+  if (!persisted) return;
+  form.hidden = true;
+  // Unlike a reload, this never sends the form again.
+  location.replace(location.pathname + location.search);
+});

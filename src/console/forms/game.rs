@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use prost_types::Duration;
 
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, validation_error};
-use super::parse::split_player_ids;
+use super::parse::{MIN_SMALL_BET, split_player_ids, suggest_cents};
 use super::settings::create_table;
 use super::subject::SubjectDetails;
 use crate::client::{Problem, ProblemKind};
@@ -17,8 +17,6 @@ use crate::pb;
 
 const NAME: &str = "settings.display_name";
 const STAKES: &str = "settings.stakes.small_bet";
-/// The minimum small bet. Below it, the default ante would be less than one chip.
-const MIN_SMALL_BET: i64 = 5;
 /// The maximum starting stack. Together with `MAX_REBUYS`, it keeps a deposit far below a wallet's maximum balance.
 const MAX_CHIPS: i64 = 1_000_000_000;
 const MAX_REBUYS: i64 = 100;
@@ -108,12 +106,7 @@ fn parse_game(values: &Params) -> PageResult<Game> {
 
     let big_bet = small_bet.saturating_mul(2);
     let (field, why) = if small_bet < MIN_SMALL_BET {
-        // Stakes that cannot be parsed, such as fractions, have a small bet of 0.
-        let in_cents = if small_bet == 0 {
-            "For 0.25/0.50, count in cents: 25/50".to_owned()
-        } else {
-            format!("For {small_bet}/{big_bet}, count in cents: {small_bet}00/{big_bet}00")
-        };
+        let in_cents = suggest_cents(small_bet);
         (STAKES, format!("expected a small bet of at least {MIN_SMALL_BET} and its double, such as 20/40. {in_cents}"))
     } else if chips < big_bet {
         ("chips", format!("expected at least one big bet: {}", format::number(big_bet)))

@@ -11,6 +11,7 @@ mod parse;
 mod render;
 mod repeat;
 mod review;
+mod rights;
 mod seats;
 mod settings;
 mod staff;
@@ -142,7 +143,7 @@ async fn ask_or_run_form(page: &PageContext, form: &Form) -> PageResult {
 
 async fn run_form(page: &PageContext, form: &Form) -> PageResult {
     match (form.run)(page).await {
-        Err(problem) if matches!(problem.kind, ProblemKind::Refused | ProblemKind::NotAllowed) => {
+        Err(problem) if !matches!(problem.kind, ProblemKind::Failed | ProblemKind::NotAuthenticated) => {
             show_problem(page, form, &problem).await
         }
         result => result,

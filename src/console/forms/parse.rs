@@ -3,6 +3,9 @@
 
 use prost_types::Duration;
 
+/// The lowest usual small bet. Below it, the default ante would be less than one chip.
+pub const MIN_SMALL_BET: i64 = 5;
+
 /// Each unit of time, as its accepted spellings and its length in seconds.
 const UNITS: [(&[&str], u32); 4] = [
     (&["s", "sec", "secs", "second", "seconds"], 1),
@@ -27,6 +30,14 @@ pub fn small_bet(text: &str) -> Option<i64> {
         (Some((small, big)), _) => small_bet_of_stakes(small, big),
         (None, Some((small, big))) if small_bet_of_stakes(small, big).is_some() => None,
         (None, _) => whole_number(text),
+    }
+}
+
+/// Advises how to play at stakes that are too low for whole chips. Stakes with a fraction have a small bet of 0.
+pub fn suggest_cents(small_bet: i64) -> String {
+    match (small_bet, small_bet * 2) {
+        (0, _) => "For 0.25/0.50, count in cents: 25/50".to_owned(),
+        (small, big) => format!("For {small}/{big}, count in cents: {small}00/{big}00"),
     }
 }
 
@@ -74,17 +85,9 @@ fn take_number_and_unit<'a>(text: &mut &'a str) -> Option<(&'a str, &'a str)> {
     Some((number.trim(), after_number.strip_suffix(after_unit)?))
 }
 
-/// Splits a list of player IDs at whitespace, and drops a semicolon before it, as in `ann; bob`. An ID may contain a
+/// Splits a list of player IDs at whitespace, and drops a semicolon after each, as in `ann; bob;`. An ID may contain a
 /// semicolon, so any other one stays, and so does that of an ID in `saved_ids`.
 pub fn split_player_ids<'a>(text: &'a str, saved_ids: &[&str]) -> Vec<&'a str> {
-    let mut ids = Vec::new();
-    for chunk in text.split_inclusive(char::is_whitespace) {
-        let word = chunk.trim_end();
-        let may_end_with_separator = word.len() < chunk.len() && !saved_ids.contains(&word);
-        let id = if may_end_with_separator { word.strip_suffix(';').unwrap_or(word) } else { word };
-        if !id.is_empty() {
-            ids.push(id);
-        }
-    }
-    ids
+    let trim = |word: &'a str| if saved_ids.contains(&word) { word } else { word.trim_end_matches(';') };
+    text.split_whitespace().map(trim).filter(|id| !id.is_empty()).collect()
 }

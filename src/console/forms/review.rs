@@ -1,14 +1,16 @@
 //! Asks before a table's settings are saved, if they change the terms for seated players, get a clock that was not
-//! typed, or have a time without a unit.
+//! typed, have a time without a unit, or have stakes or a rake that look like a mistake.
 
 use maud::{Markup, html};
 
 use super::form::{Field, FieldKind, Form, validation_error};
 use super::subject::SubjectDetails;
-use super::{caps, merge, settings};
+use super::{caps, merge, parse, rights, settings};
 use crate::console::context::PageContext;
 use crate::console::html::{format, widgets};
 use crate::console::http::{PageResult, Params};
+use crate::identity::Role;
+use crate::pb;
 
 /// The stage that a settings form submits. Unlike `confirmed`, which released pages send, it may lead to a question.
 pub const STAGE: &str = "review";
@@ -16,6 +18,9 @@ pub const SIT_OUT: &str = "sit_players_out";
 
 /// The form's settings that are terms of play.
 const TERMS: [&str; 5] = ["stakes", "rake", "rules", "time_to_act", "time_bank"];
+
+/// The highest rake that is saved without a question, in percent of the pot.
+const MAX_USUAL_RAKE: i128 = 10;
 
 pub fn applies_to(form: &Form) -> bool {
     [settings::CREATE.name, settings::CHANGE.name].contains(&form.name)
@@ -38,15 +43,24 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
         return Err(validation_error(&[(settings::CAPS, &gap)]));
     }
 
+    if let Some(current) = &table.settings
+        && table.seated > 0
+        && !page.has_role(Role::Platform)
+    {
+        rights::check_change(current, &new_settings, &changed_paths)?;
+    }
+
+    let doubts = list_doubts(table.settings.as_ref(), &new_settings, &changed_paths);
     let changes = describe_changed_terms(&values, form, table, &changed_paths);
     let times_without_unit = describe_times_without_unit(form, &values);
     let gets_clock = settings::lacks_clock(&page.params);
-    if !gets_clock && changes.is_empty() && times_without_unit.is_empty() {
+    if !gets_clock && changes.is_empty() && times_without_unit.is_empty() && doubts.is_empty() {
         return Ok(None);
     }
 
     let is_cash = table.settings.as_ref().is_some_and(|settings| settings.tournament.is_none());
     Ok(Some(html! {
+        @for doubt in &doubts { p.notice.warn { (doubt) } }
         @if gets_clock {
             p.notice.warn {
                 "A self-service table needs a clock, or one absent player could hold the others' chips. "
@@ -66,6 +80,39 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
             @if is_cash { (render_sit_out_offer()) }
         }
     }))
+}
+
+/// Describes the stakes and the rake that the dealer would accept, but that a room rarely means.
+fn list_doubts(old: Option<&pb::TableSettings>, new: &pb::TableSettings, changed_paths: &[&str]) -> Vec<String> {
+    let mut doubts = Vec::new();
+    let stakes = new.stakes.unwrap_or_default();
+    let old_stakes = old.and_then(|old| old.stakes);
+    let has_new_small_bet = old_stakes.is_none_or(|old| old.small_bet != stakes.small_bet);
+
+    if has_new_small_bet && stakes.small_bet < parse::MIN_SMALL_BET {
+        let advice = parse::suggest_cents(stakes.small_bet);
+        doubts.push(format!("Chips are whole numbers, so the ante is large at these stakes. {advice}."));
+    }
+
+    if let Some(old) = old_stakes.filter(|_| has_new_small_bet) {
+        let amounts = [("ante", old.ante(), stakes.ante), ("bring-in", old.bring_in, Some(stakes.bring_in))];
+        for (name, kept, _) in amounts.into_iter().filter(|(_, old, new)| *old > 0 && Some(*old) == *new) {
+            let [kept, from, to] = [format::number(kept), format::stakes(Some(old)), format::stakes(Some(stakes))];
+            doubts.push(format!(
+                "The {name} stays {kept}, although the stakes go from {from} to {to}. \
+                 For the usual {name}, go back and empty its field."
+            ));
+        }
+    }
+
+    if let Some(rake) = new.rake.as_ref().filter(|rake| changed_paths.contains(&"rake") && rake.step > 0) {
+        let [amount, step] = [rake.amount, rake.step].map(i128::from);
+        if 100 * amount > MAX_USUAL_RAKE * step && amount <= step {
+            let percent = (100 * amount + step / 2) / step;
+            doubts.push(format!("The rake is {percent}% of each pot, up to any cap. A usual rake is 5%: 1 in 20."));
+        }
+    }
+    doubts
 }
 
 /// Returns the label of each time that was typed without a unit, and the time as it would be saved.

@@ -162,6 +162,10 @@ async fn submit_settings_change(page: &PageContext) -> PageResult {
 pub fn parse_settings(values: &Params) -> PageResult<pb::TableSettings> {
     let chips = |name| parse_number(values, name).unwrap_or_default();
     reject_zeros(values)?;
+    if chips("settings.stakes.small_bet") == 1 {
+        let why = format!("expected at least 2, because chips are whole numbers. {}", parse::suggest_cents(1));
+        return Err(validation_error(&[("settings.stakes.small_bet", &why)]));
+    }
     let rake = parse_rake(values)?;
     let preset = pb::RulesPreset::from_str_name(values.get("settings.rules")).unwrap_or_default().into();
 
@@ -229,7 +233,7 @@ fn parse_rake(values: &Params) -> PageResult<pb::Rake> {
     Ok(pb::Rake { none: true, ..Default::default() })
 }
 
-/// Parses the space-separated guest list, and drops a comma or a semicolon between two IDs. The IDs of existing guests
+/// Parses the space-separated guest list, and drops a comma or a semicolon after an ID. The IDs of existing guests
 /// are accepted unchanged, because an ID may itself contain these signs.
 fn parse_guests(values: &Params) -> PageResult<Option<pb::Guests>> {
     let typed = values.get(GUESTS);

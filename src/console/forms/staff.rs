@@ -3,7 +3,9 @@
 use maud::html;
 use sha2::{Digest, Sha256};
 
-use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, redirect_to_table};
+use super::form::{
+    Field, FieldKind, Form, Subject, parse_number, redirect_to_result, redirect_to_table, validation_error,
+};
 use super::subject::SubjectDetails;
 use super::wallets::redirect_to_wallet;
 use crate::client::{Problem, ProblemKind};
@@ -37,7 +39,8 @@ const ALLOW_NO_WALLET: Field = Field::optional(
     "Even without a wallet",
     FieldKind::Checkbox,
     "For somebody who has never had chips here. Check the spelling of the id.",
-);
+)
+.with_reasons(&["PLAYER_NOT_FOUND"]);
 
 pub const SUSPEND: Form = Form {
     name: "suspend",
@@ -213,9 +216,23 @@ pub async fn describe_case(page: &PageContext, form: &Form, details: &mut Subjec
             None => ("Status", widgets::plain_text("This case is not open.")),
         });
     }
+    if form.name == SUSPEND.name && !has_case_param(page) && others.is_empty() {
+        details.problem = check_has_wallet(page).await.err();
+    }
     details.warning = (!others.is_empty())
         .then(|| html! { "Other open cases:" @for case in &others { br; (cases::render_summary(page, case)) } });
     Ok(())
+}
+
+/// Fails before the confirmation if the dealer would refuse a new case for want of a wallet.
+async fn check_has_wallet(page: &PageContext) -> PageResult<()> {
+    let player_id = page.param("player_id");
+    let request = pb::ListWalletsRequest { player_id, all_currencies: true, page_size: 1, ..Default::default() };
+    if page.params.has(ALLOW_NO_WALLET.name) || !call!(page, wallets.list_wallets(request))?.wallets.is_empty() {
+        return Ok(());
+    }
+    let why = "this player has no wallet. Check the spelling of the id, or tick this box";
+    Err(validation_error(&[(ALLOW_NO_WALLET.name, why)]))
 }
 
 /// Fills the form with the case as it is now, and notes that version of it for [`has_changed`].

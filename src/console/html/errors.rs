@@ -68,11 +68,8 @@ const CAUSE_MESSAGES: &[(&str, &str)] = &[
     ("PLAYER_REMOVED", "Staff have removed you from this table. You cannot take that back."),
     ("TOURNAMENT_SEAT", "You cannot leave a tournament table, but you can sit out."),
     ("NO_SELF_SERVICE", NO_SELF_SERVICE),
-    (
-        "SHORTER_CLOCK",
-        "Only a platform may add a clock, or shorten the time to act or the time bank, while anybody is seated.",
-    ),
-    ("MORE_CARDS_SHOWN", "Only a platform may change to rules that show more cards while anybody is seated."),
+    ("SHORTER_CLOCK", SHORTER_CLOCK),
+    ("MORE_CARDS_SHOWN", MORE_CARDS_SHOWN),
     ("PLAY_STOPPED", PLAY_STOPPED),
     ("WRONG_HOST", "The dealer has no access control, so it answers only at localhost, and to no proxy."),
     ("ALREADY_LEAVING", "This player is already leaving after the hand."),
@@ -91,6 +88,9 @@ const VIOLATION_MESSAGES: &[(&str, &str)] = &[
 ];
 
 const PLAY_STOPPED: &str = "Play is stopped. Try again after staff have resumed it.";
+pub const SHORTER_CLOCK: &str =
+    "Only a platform may add a clock, or shorten the time to act or the time bank, while anybody is seated.";
+pub const MORE_CARDS_SHOWN: &str = "Only a platform may change to rules that show more cards while anybody is seated.";
 pub const NO_SELF_SERVICE: &str = "At this table, only staff can seat you or add chips.";
 
 /// Messages for errors in hidden fields, which the visitor does not type.

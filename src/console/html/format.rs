@@ -98,7 +98,7 @@ pub fn table_name(id: &str, settings: Option<&pb::TableSettings>) -> String {
 }
 
 pub fn millis(duration: prost_types::Duration) -> i64 {
-    duration.seconds * 1000 + i64::from(duration.nanos / 1_000_000)
+    duration.seconds.saturating_mul(1000).saturating_add(i64::from(duration.nanos / 1_000_000))
 }
 
 pub fn pot_name(index: usize, pots: usize) -> String {

@@ -12,6 +12,9 @@ use crate::console::layout;
 use crate::identity::Role;
 use crate::pb::{self, StaffRecordKind as Kind};
 
+/// How far the time of a seizure's withdrawal may be from that of its staff record. They can come from two clocks.
+const SEIZURE_MARGIN_SECONDS: i64 = 300;
+
 pub async fn page(context: &PageContext) -> PageResult {
     let request = list_request(context);
     let page = call!(context, staff.list_staff_records(request))?;
@@ -20,11 +23,15 @@ pub async fn page(context: &PageContext) -> PageResult {
     let tables = page.records.iter().filter(is_about_table).map(|record| record.subject.clone());
     let names = TableNames::load(context, tables.collect()).await;
 
-    let rows = page.records.iter().map(|record| render_row(context, &names, record));
+    let mut rows = Vec::new();
+    for record in &page.records {
+        rows.push(render_row(context, &names, record, find_seizure(context, record).await));
+    }
+
     let subject = context.params.get("subject");
     let empty = if subject.is_empty() { "No records." } else { "No records with exactly this spelling." };
     let list = html! {
-        (widgets::data_table(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows, empty))
+        (widgets::data_table(["Time", "Kind", "Subject", "By", "Reason", "Case", "#Number"], rows.into_iter(), empty))
         (links::pager(context, "records", &page.next_page_token))
         @if !page.records.is_empty() {
             (links::csv_button("staff-records", &[("subject", subject), ("with_cases", "on")]))
@@ -49,11 +56,39 @@ pub async fn page(context: &PageContext) -> PageResult {
     Ok(layout::render_page(context, "Staff records", &body))
 }
 
-fn render_row(page: &PageContext, names: &TableNames, record: &pb::StaffRecord) -> [Markup; 7] {
+/// Returns the withdrawal that belongs to a record of seized chips. Only that has the amount and the currency.
+async fn find_seizure(page: &PageContext, record: &pb::StaffRecord) -> Option<pb::Transfer> {
+    let time = record.time.filter(|_| record.kind() == Kind::ChipsSeized)?;
+    let [start_time, end_time] = [-SEIZURE_MARGIN_SECONDS, SEIZURE_MARGIN_SECONDS]
+        .map(|margin| Some(prost_types::Timestamp { seconds: time.seconds + margin, nanos: 0 }));
+    let request = pb::ListTransfersRequest {
+        player_id: record.subject.clone(),
+        all_currencies: true,
+        start_time,
+        end_time,
+        page_size: 1000,
+        ..Default::default()
+    };
+
+    let transfers = call!(page, wallets.list_transfers(request)).ok()?.transfers;
+    transfers.into_iter().find(|transfer| transfer.seized && transfer.request_id == record.request_id)
+}
+
+fn render_row(
+    page: &PageContext,
+    names: &TableNames,
+    record: &pb::StaffRecord,
+    seizure: Option<pb::Transfer>,
+) -> [Markup; 7] {
     let has_case = is_about_player(record) || record.kind() == Kind::ChipsSeized;
     [
         format::time(page, record.time),
-        widgets::plain_text(kind_label(record)),
+        html! {
+            (kind_label(record))
+            @if let Some(seizure) = seizure {
+                ": " (format::number(seizure.amount.abs())) " " span.tag { (format::currency_label(&seizure.currency)) }
+            }
+        },
         match record.kind() {
             Kind::TournamentPaused | Kind::TournamentResumed => names.link(page, &record.subject),
             Kind::PlayStopped | Kind::PlayResumed => widgets::plain_text("All tables"),

@@ -2,7 +2,7 @@
 //! hand is played.
 
 use crate::dealer::error::DealerError;
-use crate::engine::{Clock, LosingHands, MuckedHands, Occupant, Settings, TableEvent, TableState};
+use crate::engine::{Occupant, Settings, TableEvent, TableState};
 
 /// The changes that a caller may make to a table. The rights are not stored in records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,25 +40,15 @@ const fn is_leaving_without_playing(occupant: &Occupant) -> bool {
 }
 
 fn forbidden_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<DealerError> {
-    let turns_on = |is_on: fn(&Settings) -> bool| is_on(new) && !is_on(old);
-    let shows_more = turns_on(|settings| settings.rules.losing_hands == LosingHands::Shown)
-        || turns_on(|settings| settings.rules.mucked_hands == MuckedHands::PlayersOfTheHand);
-    if turns_on(|settings| settings.open_decks) {
+    if new.open_decks && !old.open_decks {
         Some(DealerError::platform_only("turn on open_decks, which shows folded cards"))
-    } else if is_anybody_seated && is_stricter_clock(old.clock, new.clock) {
+    } else if is_anybody_seated && new.clock.is_stricter_than(&old.clock) {
         let what = "add a clock, or shorten time_to_act, time_bank or reconnect_time, while any player is seated";
         Some(DealerError::PlatformOnly { cause: "SHORTER_CLOCK", what })
-    } else if is_anybody_seated && shows_more {
+    } else if is_anybody_seated && new.rules.shows_more_than(&old.rules) {
         let what = "change to rules that show losing or mucked hands to more people, while any player is seated";
         Some(DealerError::PlatformOnly { cause: "MORE_CARDS_SHOWN", what })
     } else {
         None
     }
-}
-
-fn is_stricter_clock(old: Clock, new: Clock) -> bool {
-    let is_shorter = new.time_to_act_ms < old.time_to_act_ms
-        || new.time_bank_ms < old.time_bank_ms
-        || new.reconnect_ms < old.reconnect_ms;
-    new.is_on() && (is_shorter || !old.is_on())
 }

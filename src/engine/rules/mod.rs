@@ -187,6 +187,15 @@ pub struct HouseRules {
     pub rake: Option<Rake>,
 }
 
+impl HouseRules {
+    /// Whether these rules show losing or mucked hands to more people than `old`.
+    pub(crate) fn shows_more_than(&self, old: &HouseRules) -> bool {
+        let turns_on = |is_on: fn(&HouseRules) -> bool| is_on(self) && !is_on(old);
+        turns_on(|rules| rules.losing_hands == LosingHands::Shown)
+            || turns_on(|rules| rules.mucked_hands == MuckedHands::PlayersOfTheHand)
+    }
+}
+
 /// A named set of house rules from one rule book. A table stores a copy of every rule, so later changes to a preset do
 /// not affect the table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

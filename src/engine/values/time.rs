@@ -54,6 +54,14 @@ impl Clock {
         self.time_to_act_ms > 0
     }
 
+    /// Whether this clock can time a player out earlier than `old`.
+    pub(crate) const fn is_stricter_than(&self, old: &Clock) -> bool {
+        let is_shorter = self.time_to_act_ms < old.time_to_act_ms
+            || self.time_bank_ms < old.time_bank_ms
+            || self.reconnect_ms < old.reconnect_ms;
+        self.is_on() && (is_shorter || !old.is_on())
+    }
+
     /// Returns the longest possible duration of a turn in milliseconds, or 0 if the clock is disabled.
     pub const fn longest_turn_ms(&self) -> u32 {
         if !self.is_on() {
