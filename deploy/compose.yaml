@@ -181,7 +181,7 @@ services:
         if test -n "$$needed"; then
           echo "The database has encrypted decks, but /keys/razz.key is missing. It needs:"
           echo "$$needed"
-          echo "Put the key back from a backup, as in docs/operate/restore.md. If it is lost for good, run:"
+          echo "Put the key back from a backup, as in docs/operate/containers.md#restore. If it is lost for good, run:"
           echo "  docker compose run --rm keys 'razz-dealer keys new /keys/razz.key'"
           echo "Open hands can then only be voided, and the hole cards of past hands stay unreadable."
           exit 2

@@ -19,7 +19,7 @@ replicas: 2
 finishUpgrade: true
 
 # For a restore: runs `migrate --finish` and `recover --hold`. It needs replicas: 0, so it cannot stay set by mistake
-# and hold the room again. See docs/operate/restore.md#on-kubernetes.
+# and hold the room again. See docs/operate/kubernetes.md#restore.
 hold: false
 
 # Each default belongs to the chart razz-database, installed under that name.
@@ -98,7 +98,7 @@ console:
   oldVerifierKeys: []
   serviceAnnotations: {}
 
-# CronJobs that check the records. Start the first run by hand: see docs/operate/audit-jobs.md#on-kubernetes.
+# CronJobs that check the records. Start the first run by hand: see docs/operate/kubernetes.md#audit-jobs.
 audit:
   enabled: false
   # Your PersistentVolumeClaim for the state file.

@@ -22,7 +22,8 @@ from terminal import (
     wait_for,
 )
 
-KEYS_PAGE = (ROOT / "docs/operate/keys.md").read_text()
+COMPOSE_PAGE = (ROOT / "docs/operate/containers.md").read_text()
+KUBERNETES_PAGE = (ROOT / "docs/operate/kubernetes.md").read_text()
 UP, STOP = "docker compose up --detach", "docker compose stop dealer-1 dealer-2"
 
 
@@ -65,7 +66,7 @@ def check_new_log_key(terminal: Terminal, server: Node) -> None:
     terminal.run("rm keys/log-2.key && docker compose run --rm log-key")
     assert checkpoint(server) == ""
 
-    terminal.run(block("dealer-1 tlog start", KEYS_PAGE))
+    terminal.run(block("dealer-1 tlog start", COMPOSE_PAGE))
     assert checkpoint(server).startswith("razz-dealer/")
 
 
@@ -89,12 +90,12 @@ def check_missing_deck_key(terminal: Terminal) -> None:
     refusal = terminal.run(f"{UP} 2>&1", exit_code=2)
 
     assert "razz.key is missing" in refusal and not (terminal.folder / "keys/razz.key").exists(), refusal
-    terminal.run(block("keys new /keys/razz.key", KEYS_PAGE))
+    terminal.run(block("keys new /keys/razz.key", COMPOSE_PAGE))
     terminal.run(UP)
 
 
 def with_compose(server: Node) -> None:
-    put_keys_back, name_prefix, load, hold, resume = blocks("With Compose")
+    put_keys_back, name_prefix, load, hold, resume = blocks("Restore", COMPOSE_PAGE)
     with Terminal(server) as terminal:
         install(terminal, server, NEWEST)
         shutil.copy(ROOT / "deploy/make-passwords", terminal.folder)
@@ -122,7 +123,7 @@ def with_compose(server: Node) -> None:
 
 
 def on_kubernetes(old: Node, new: Node) -> None:
-    recover_cluster, hold, name_prefix = blocks("On Kubernetes")
+    recover_cluster, hold, name_prefix = blocks("Restore", KUBERNETES_PAGE)
     with Terminal(old) as terminal:
         install(terminal, old, OLDEST)
         stolen = terminal.issue("till-3", "cashier")
@@ -143,7 +144,7 @@ def on_kubernetes(old: Node, new: Node) -> None:
         (terminal.folder / "dealers.yaml").write_text(values)
 
         terminal.run(recover_cluster)
-        (edit,) = re.findall(r"(?ms)^```yaml\n(.*?)^```", section("On Kubernetes"))
+        (edit,) = re.findall(r"(?ms)^```yaml\n(.*?)^```", section("Restore", KUBERNETES_PAGE))
         (terminal.folder / "dealers.yaml").write_text(values + edit)
         terminal.run(hold)
         terminal.run(name_prefix)

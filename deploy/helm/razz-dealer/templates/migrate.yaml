@@ -7,14 +7,14 @@
 {{- range $name := list "voidDealtBefore" "stopPlay" "restoreTokenKeys" }}
 {{- if get $.Values $name }}
 {{- fail (print $name ": this value no longer exists. Remove it, or set it to \"\". A restore now uses hold=true "
-    "and `razz-dealer recover --resume`: see docs/operate/restore.md#on-kubernetes") }}
+    "and `razz-dealer recover --resume`: see docs/operate/kubernetes.md#restore") }}
 {{- end }}
 {{- end }}
 {{- /* After a restore, a job holds the room. The upgrade is finished first, because old dealers ignore a hold. */}}
 {{- if .Values.hold }}
 {{- if .Values.replicas }}
 {{- fail (print "hold: it needs replicas=0, because it would stop a room that is serving. If the restored database is "
-    "already held, set hold=false to start the dealers. See docs/operate/restore.md#on-kubernetes") }}
+    "already held, set hold=false to start the dealers. See docs/operate/kubernetes.md#restore") }}
 {{- end }}
 {{- $hooks = dict "migrate" $hooks.migrate "hold" $hooks.migrate }}
 {{- end }}
