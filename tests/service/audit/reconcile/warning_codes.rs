@@ -13,7 +13,7 @@ use super::command_and_rpc::assert_exit;
 use super::owner::{DbOwner, FIXED_START, history, step};
 use super::service::reconcile_with_response;
 
-const MANUAL: &str = include_str!("../../../../docs/audit/check-the-records.md");
+const MANUAL: &str = include_str!("../../../../docs/audit/reconcile-reference.md");
 
 /// Returns the summary of a run with `--json`.
 pub fn summary_of(ended: &RunOutput) -> Value {
@@ -51,7 +51,7 @@ fn staff_records_sql(owner: &DbOwner, records: &[(&str, &str, i64)]) -> String {
 #[tokio::test]
 async fn manual_lists_exactly_the_codes_of_the_api_and_the_json() {
     let owner = DbOwner::sqlite().await;
-    let section = MANUAL.split("\n### ").find(|section| section.starts_with("Warnings\n")).expect("a section");
+    let section = MANUAL.split("\n## ").find(|section| section.starts_with("Warnings\n")).expect("a section");
 
     let in_manual: BTreeSet<String> =
         section.lines().filter_map(|row| Some(row.strip_prefix("| `")?.split_once('`')?.0.to_owned())).collect();
