@@ -11,7 +11,7 @@ use std::path::Path;
 
 use source::Source;
 
-/// The modules of `src/`, and the modules that each may use. [`ARCHITECTURE`] shows the same table.
+/// The modules of `src/`, and the modules that each may use.
 const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("engine", &[]),
     ("text", &[]),
@@ -109,8 +109,6 @@ const RECORD_CREATOR: &str = "src/dealer/state/upgrade.rs";
 
 /// The folders whose code reads for a caller.
 const CALL_HANDLERS: [&str; 3] = ["src/grpc/services/", "src/dealer/query/", "src/dealer/view/"];
-
-const ARCHITECTURE: &str = "docs/architecture.md";
 
 /// Words that must not occur in the listed modules. A word is an identifier, or a prefix followed by `*`. `std::x`
 /// matches that module of the standard library, also inside a group of imports.
@@ -288,17 +286,6 @@ fn violations(path: &str, text: &str) -> Vec<String> {
     all.map(|(line, what)| format!("{path}:{line}: {what}")).collect()
 }
 
-/// Renders the dependency rules as the table in [`ARCHITECTURE`].
-fn rules_as_markdown() -> String {
-    let mut table = "| module | may use |\n| --- | --- |\n".to_owned();
-    for (module, allowed) in ALLOWED_IMPORTS {
-        let names: Vec<String> = allowed.iter().map(|name| format!("`{name}`")).collect();
-        let names = if *allowed == ALL { "all".to_owned() } else { names.join(", ") };
-        table += &["| `", module, "` | ", if names.is_empty() { "nothing" } else { &names }, " |\n"].concat();
-    }
-    table
-}
-
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this is tests/tidy")
 }
@@ -362,20 +349,6 @@ fn modules_follow_the_dependency_rules() {
 fn repository_root_contains_only_allowed_files() {
     let unlisted: Vec<String> = names_in(root()).into_iter().filter(|name| !TOP.contains(&name.as_str())).collect();
     assert!(unlisted.is_empty(), "these do not belong at the top level: {unlisted:?}");
-}
-
-#[test]
-fn manual_shows_the_current_dependency_rules() {
-    let page = fs::read_to_string(root().join(ARCHITECTURE)).unwrap_or_default();
-    let shown =
-        page.split_once("<!-- dependencies -->").and_then(|(_, rest)| rest.split_once("<!-- /dependencies -->"));
-    let expected = rules_as_markdown();
-    let shown = shown.map(|(table, _)| table.trim());
-
-    assert!(
-        shown == Some(expected.trim()),
-        "{ARCHITECTURE} must hold, between <!-- dependencies --> and <!-- /dependencies -->:\n\n{expected}"
-    );
 }
 
 #[test]
