@@ -1,6 +1,6 @@
 //! Defines the kinds of warning that an audit can give.
 
-/// The kind of a warning. Each kind has a stable code in the API, and a row in `docs/audit/check-the-records.md`.
+/// The kind of a warning. Each kind has a stable code in the API, and a row in `docs/audit/reconcile-reference.md`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]
 pub enum WarningKind {
