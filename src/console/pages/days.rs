@@ -71,9 +71,9 @@ fn parse_bounds(page: &PageContext) -> Result<[Option<jiff::Timestamp>; 2], &'st
         let span = page.params.has(name).then(|| parse_span(&page.console.time_zone, page.params.get(name)));
         span.transpose().map_err(|_| "expected a date such as 2027-01-31, or a time such as 2027-01-31T21:07")
     };
-    match [parse("from")?.map(|[start, _]| start), parse("to")?.and_then(|[_, end]| end)] {
-        [Some(Some(start)), Some(end)] if end <= start => Err("the last day or time is before the first one"),
-        [start, end] => Ok([start.flatten(), end]),
+    match [parse("from")?.and_then(|[start, _]| start), parse("to")?.and_then(|[_, end]| end)] {
+        [Some(start), Some(end)] if end <= start => Err("the last day or time is before the first one"),
+        bounds => Ok(bounds),
     }
 }
 

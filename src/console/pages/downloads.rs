@@ -43,9 +43,9 @@ pub fn name_with_scope(page: &PageContext, list: &str) -> String {
         (_, name) => Currency::new(name).map_or("", |_| name),
     };
     let period = days::describe_period(page).filter(|_| LISTS_WITH_PERIOD.contains(&list));
-    let (first, last) = period.unwrap_or_else(|| (None, page.today().to_string()));
+    let (from, to) = period.unwrap_or_else(|| (None, page.today().to_string()));
 
-    let parts = [list, currency, &first.unwrap_or_default(), "to", &last];
+    let parts = [list, currency, &from.unwrap_or_default(), "to", &to];
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("-").replace(' ', "T").replace(':', "")
 }
 

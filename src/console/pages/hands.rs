@@ -81,7 +81,9 @@ pub async fn render_list(context: &PageContext, filter: pb::HandFilter, page_siz
             (links::csv_button("hands", &query))
             p.buttons.save {
                 span.muted { "Export each finished hand as" }
-                @for export in &EXPORTS { a.button href=(url(&format!("/export/{}", export.file), &query)) { (export.label) } }
+                @for export in &EXPORTS {
+                    a.button href=(url(&format!("/export/{}", export.file), &query)) { (export.label) }
+                }
             }
         }
     })
