@@ -313,7 +313,7 @@ async fn check_server_and_role(pool: &Arc<Pool>) -> Result<(), StoreError> {
     suitability::check_server_version(version)?;
 
     if !is_durable {
-        tracing::warn!("fsync or synchronous_commit is off: a power failure can lose acknowledged commands");
+        tracing::warn!("fsync is off: a power failure can lose acknowledged commands");
     }
     if !can_write {
         tracing::warn!("the database is read-only, or this dealer's role cannot add records: only reads will work");
