@@ -49,6 +49,7 @@ async fn find_unseen_hand(page: &PageContext, table: &pb::Table, events: &[pb::G
 
     let filter =
         pb::HandFilter { table_id: table.table_id.clone(), player_id: own.player_id.clone(), ..Default::default() };
-    let request = pb::ListHandsRequest { filter: Some(filter), page_size: 1, ..Default::default() };
-    Some(call!(page, histories.list_hands(request)).ok()?.hands.pop()?.hand_id)
+    // The table's open hand takes a place on the page, even if the visitor is not in it.
+    let request = pb::ListHandsRequest { filter: Some(filter), page_size: 2, ..Default::default() };
+    Some(call!(page, histories.list_hands(request)).ok()?.hands.into_iter().next()?.hand_id)
 }
