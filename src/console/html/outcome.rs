@@ -9,6 +9,9 @@ use super::{cards, links, widgets};
 use crate::console::context::PageContext;
 use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 
+/// With more winners, the sentences fit below the table only if they do not name the pots.
+const MAX_WINNERS_WITH_POTS: usize = 3;
+
 /// Renders the outcome of a hand, or nothing while the hand is being played.
 pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
     html! {
@@ -34,13 +37,14 @@ fn describe_wins(hand: &pb::Hand, shows_id: bool) -> Markup {
 
     winners.sort_by_key(|winner| Reverse(winner.won));
     html! {
-        @for winner in winners {
+        @for winner in &winners {
             @let pots = match pots_won_by(hand, winner).collect::<Vec<_>>()[..] {
+                _ if winners.len() > MAX_WINNERS_WITH_POTS => String::new(),
                 [0] => " from the main pot".to_owned(),
                 [index] => format!(" from side pot {index}"),
                 ref several => format!(" from {} pots", several.len()),
             };
-            (describe_win(&[winner], &pots, shows_id))
+            (describe_win(&[*winner], &pots, shows_id))
         }
     }
 }
