@@ -34,7 +34,7 @@ async function choose(page: Page, label: string): Promise<void> {
 
 /** Gives a pending action the time to be sent, and returns how many there were. */
 async function takeTurn(page: Page): Promise<number> {
-  await shows(page, "#actions", "Your turn");
+  await shows(page, "#actions", /Your turn|You have lost/);
   const pending = await page.locator(".chosen").count();
   await page.clock.runFor(PAUSE_MS);
   return pending;

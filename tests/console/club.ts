@@ -155,7 +155,7 @@ test("the search finds hands, tables and players", async () => {
     ["auditor", "night", "Sunday night 20/40 Rake 10%, no cap 0 of 8 Friday night"],
     ["auditor", crypto.randomUUID(), "Nothing that you may see"],
     ["cashier", "bob", "/player?id=bob"],
-    ["cashier", "..", "/player?id=..&currency=eur"],
+    ["cashier", "..", "/player?id=.."],
     ["cashier", handId, "Nothing that you may see"],
     ["ann", handId, `/hands/${handId}`],
     ["ann", "bob", "Nothing that you may see"],

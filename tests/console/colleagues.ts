@@ -29,6 +29,8 @@ test("two managers change the stakes, the rake and the guests, and both changes 
   const posted = second.waitForRequest((request) => request.method() === "POST");
 
   await submit(first, { "Small bet": "40", "Rake cap": "50", Guests: "ann cat" }, SAVE);
+  await shows(first, "main", "The ante stays 4");
+  await follow(first, SAVE);
   await submit(second, { Ante: "2", "Rake step": "25", Guests: "ann, bob, dan" }, SAVE);
 
   const { stakes, rake, guests } = await savedSettings(room, tableId);

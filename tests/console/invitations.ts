@@ -148,7 +148,8 @@ test("a new game is checked before any deposit, and a reload finishes it", async
   const { tables } = await room.api.listTables();
   const { selfService, guests, maxBuyIn, timeToAct, dealAfter } = present(tables[0].settings);
   assert.deepEqual([tables.length, guests?.playerIds, maxBuyIn], [1, ["ann", "bob", "cat"], 1000n]);
-  assert(selfService && timeToAct && dealAfter);
+  assert(selfService && timeToAct);
+  assert(present(dealAfter).seconds >= 9n, "an all-in leaves too little time to read its cards");
 
   // A second game and a misspelt revocation are allowed, but get a warning.
   for (const name of ["ann", "Ann"]) {

@@ -59,7 +59,7 @@ test("each list links to a CSV file with all its rows, as the command line print
   const cases: [page: string, list: string, content: RegExp, command?: string][] = [
     ["/", "tables", /,'=1\+1,open,/, "tables"],
     ["/?wait=1", "rake", /\n[\d-]+,1,/, "report rake"],
-    ["/hands?player=bob", "hands", /,'=1\+1,1,settled,/, "hands --player bob"],
+    ["/hands", "hands", /,'=1\+1,1,settled,/, "hands"],
     ["/players", "wallets", /^(.*\r\n){1003}$/, "wallets"],
     ["/player?id=ann", "transfers", /,buy_in,-500,1000,.*,deposit,1500,1500,/s],
     ["/player?id=ann&wait=1", "sessions", /\nann,/, "report sessions ann"],

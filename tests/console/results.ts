@@ -42,6 +42,8 @@ test("a closed table leads to its results, and its dump is beside the suspicious
   await follow(tab, "Quick losses");
   await shows(tab, "#quick-losses", /ann sat down at .* and lost to bob.*507.*100%.*example 5/s);
   await inspect(tab, "quick-losses-full");
+  await tab.getByRole("link", { name: "All hands with bob" }).click();
+  await shows(tab, "#hands", /Shared hands\s+13/);
 
   const cases: [string, number, RegExp][] = [
     ["/results?to=2020-01-01", 200, /Nobody has played/],

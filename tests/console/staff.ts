@@ -34,7 +34,7 @@ test("staff see that a player is suspended and why, and the player never reads t
   const [operator, manager, ann] = await Promise.all(["operator", "table-manager", "ann"].map((n) => room.visitor(n)));
   const form = { player_id: "ann", reason: "<i>private-reason", block_withdrawals: "on" };
   assert.match((await operator.confirm("/do/suspend", { ...form, reason: "" })).body, /field is required/);
-  assert.equal((await operator.confirm("/do/suspend", { ...form, player_id: "Ann" })).status, 404);
+  assert.match((await operator.confirm("/do/suspend", { ...form, player_id: "Ann" })).body, /no such player/);
   assert.match(await manager.page("/staff-records"), /No records/);
   assert.match(words((await operator.confirm("/do/suspend", { ...form, stage: "" })).body), /Block withdrawals Yes/);
   await operator.confirm("/do/suspend", form);

@@ -14,7 +14,7 @@ const WINDOWS = {
   phonesOnTheirSide: [[640, 360], [740, 340], [932, 430]],
   phonesLessTheirBrowsersBars: [[360, 560], [375, 553], [360, 639], [640, 280], [844, 300], [640, 331]],
   tablets: [[768, 950], [1024, 690]],
-  laptops: [[1280, 600], [1366, 657], [1440, 790]],
+  laptops: [[1280, 600], [1366, 657], [1366, 768], [1440, 790]],
   desktops: [[1920, 950], [1920, 1080], [2560, 1300]],
   smallest: [[700, 501], [701, 501], [701, 590], [701, 781], [701, 901], [1051, 501]],
 };
@@ -50,6 +50,13 @@ function faultsOfLayout(): string[] {
   const boxes = [...document.querySelectorAll(blocks)].map((it) => it.getBoundingClientRect());
   check(blocks, "overlaps", (box) => boxes.filter((other) => overlap(box, other)).length <= 1);
   check(".plate > div, .moves > :not(input)", "overflows", (_, it) => it.scrollWidth <= it.clientWidth + 1);
+  const isWhole = (_: DOMRect, it: Element) => it.scrollWidth <= it.clientWidth + 1;
+  check(".prompt, .who bdi:not(:has(*))", "is cut off", (box, it) => isWhole(box, it) || it.textContent.length === 64);
+  const cards = [...document.querySelectorAll(".felt .card")];
+  check(".wager .chips", "lie at another seat", (box, it) => {
+    const others = cards.filter((card) => card.closest(".seat") !== it.closest(".seat"));
+    return !box.width || others.every((card) => !overlap(box, card.getBoundingClientRect()));
+  });
   // Eight seats fit into a low upright window only with smaller cards.
   const [minWidth, minFont] = innerWidth < 560 && innerHeight < 640 ? [21, 12.5] : [26, 15];
   check("#felt .card", "is small", (box) => box.width >= minWidth);

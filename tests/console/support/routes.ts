@@ -63,6 +63,7 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
     "/payments.csv?caller=cashier": ["auditor", "operator"],
     "/tables.csv?closed=1": READERS,
     [`/hands.csv?table=${tableId}`]: READERS,
+    "/export/hand.phhs": READERS,
     "/wallets.csv": EVERYBODY,
     "/transfers.csv?id=ann": EVERYBODY,
     "/transfers.csv?id=bob": STAFF,

@@ -1,0 +1,99 @@
+// No page says something false because it has looked at only one currency.
+
+import assert from "node:assert/strict";
+import { basename } from "node:path";
+import { click, download, follow, newTab, shows, submit } from "./support/browser.js";
+import { inspect, SCREENSHOTS } from "./support/inspect.js";
+import { eventually, test } from "./support/process.js";
+import { Room } from "./support/room.js";
+import { pages } from "./support/routes.js";
+
+const EMPTY = /Nothing was deposited|no chips|shared no|Nobody has played|No (wallet|hand|sessions|transfers)/;
+
+async function openEuroRoom() {
+  const room = await Room.open({ builtIn: true });
+  const hand = await room.play(await room.table(undefined, { currency: "eur" }));
+  await eventually(async () => assert.equal((await room.api.listResults({ currency: "eur" })).handCount, 1n));
+  return { room, hand, tab: await newTab(await room.visitor("owner")) };
+}
+
+test("every page of a room with only a named currency shows that currency", async () => {
+  const { room, hand, tab } = await openEuroRoom();
+  const player = await newTab(await room.visitor("ann"));
+  const isPage = (path: string) => !/\.|events|steps/.test(path);
+  const withAmounts = /^\/(\?|players|player\?id=(ann|bob)|pair|results|books|statement|suspicious|hands$|payments)/;
+
+  for (const [path, roles] of Object.entries(pages(hand)).filter(([it]) => isPage(it) && !it.includes("house"))) {
+    for (const visitor of roles.includes("ann") ? [tab, player] : [tab]) {
+      await visitor.goto(path);
+
+      const text = await visitor.innerText("main");
+      if (!path.startsWith("/do/")) assert.doesNotMatch(text, EMPTY, path);
+      if (withAmounts.test(path)) assert.match(text, /\beur\b/, path);
+      const fields = await visitor.locator('[name="currency"], [name="settings.currency"]').all();
+      for (const field of fields) assert.equal(await field.inputValue(), "eur", path);
+    }
+    if (SCREENSHOTS && withAmounts.test(path)) await inspect(tab, `eur${path.split("?")[0].replace("/", "-")}`);
+  }
+});
+
+test("a chosen currency is remembered, but links and files keep their own", async () => {
+  const { room, tab } = await openEuroRoom();
+  await room.api.deposit({ playerId: "ann", amount: 7n });
+  await room.api.deposit({ playerId: "dan", amount: 9n, currency: "usd" });
+
+  await tab.goto("/results");
+  assert.deepEqual(await tab.locator("#filter option").allTextContents(), ["(default)", "eur", "usd"]);
+  await shows(tab, "#results", "Nobody has played in the default currency");
+  await tab.selectOption("#filter select", "eur");
+  await follow(tab, "Show");
+  await inspect(tab, "currency-list");
+
+  await follow(tab, "Books");
+  await submit(tab, { "First day": "2020-01-01", "Last day": "2020-01-31" }, "Show");
+  await shows(tab, "#scope", "From 2020-01-01 to 2020-01-31, in eur.");
+  await tab.goto("/results?from=2020-01-01&to=2020-01-31T21:07");
+  assert.equal(basename(await download(tab, "Download CSV")), "results-eur-2020-01-01-to-2020-01-31T2107.csv");
+
+  await tab.goto("/player?id=dan");
+  await shows(tab, "#transfers", "+9");
+  await tab.goto("/payments");
+  await tab.locator("tr", { hasText: "+7" }).getByRole("link").click();
+  await shows(tab, "#transfers", "+7");
+  assert.match(basename(await download(tab, "Download CSV")), /^transfers-default-currency-to-/);
+
+  // An emptied field means the default currency, also after "Back".
+  await tab.goto("/do/deposit");
+  await submit(tab, { Player: "ann", Amount: "5", Currency: "" }, "Continue");
+  await tab.goBack();
+  assert.equal(await tab.getByLabel("Currency").inputValue(), "");
+});
+
+test("a new currency needs a confirmation", async () => {
+  const { room, tab } = await openEuroRoom();
+  const countTables = async () => (await room.api.listTables({ currency: "ure" })).tables.length;
+
+  for (const [Currency, label] of [["eru", "eru"], ["", "(default)"]]) {
+    const balance = async () => (await room.api.getWallet({ playerId: "cy", currency: Currency })).wallet?.balance;
+    await tab.goto("/do/deposit");
+    await submit(tab, { Player: "cy", Amount: "5", Currency }, "Continue");
+    await shows(tab, "main", `The currency ${label} is new here`);
+    await follow(tab, "Change");
+    await follow(tab, "Continue");
+
+    await click(tab, "Deposit");
+    await shows(tab, "h1", "Is this right?");
+    assert.equal(await balance(), 0n);
+    await tab.getByLabel("Add the currency").check();
+    await follow(tab, "Deposit");
+    assert.equal(await balance(), 5n);
+  }
+
+  await tab.goto("/do/create-table?settings.currency=ure");
+  await follow(tab, "Create the table");
+  await inspect(tab, "new-currency");
+  assert.equal(await countTables(), 0);
+  await tab.getByLabel("Add the currency ure").check();
+  await follow(tab, "Create the table");
+  assert.equal(await countTables(), 1);
+});
