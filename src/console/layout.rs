@@ -21,7 +21,7 @@ const SUCCESS_NOTICES: [(&str, &str); 27] = [
     ("withdraw", "The withdrawal is booked."),
     ("seat", "The buy-in is booked."),
     ("add-chips", "The chips are added."),
-    ("remove", "The seat is freed as soon as its player is in no hand."),
+    ("remove", "The request to free the seat after any open hand is recorded."),
     ("void", "The hand is voided."),
     ("collect-rake", "The rake is in the wallet of the house."),
     ("no-rake", "This table had no rake to collect."),
