@@ -41,7 +41,7 @@ pub(super) struct PageContext {
     lease: Lease,
 }
 
-/// The currencies that a room or a player uses. The default currency comes first, and then those with most wallets.
+/// The currencies that a room or a player uses. Those with most wallets come first.
 #[derive(Clone, Default)]
 pub(super) struct CurrencyList {
     pub names: Vec<String>,

@@ -33,9 +33,17 @@ pub(super) async fn select_currency(page: &mut PageContext) {
     if page.params.has("other_currency") {
         page.params.set("currency", page.param("other_currency"));
         page.params.set("other_currency", "");
-    } else if page.currency().is_empty() && page.currencies.may_have_named() {
-        page.params.set("currency", currency_label(page.currencies.choose(&page.remembered_currency)));
+    } else if page.currency().is_empty() && needs_label(page, &player).await {
+        // A script that downloads a file sees no list, so its currency must not change with the number of wallets.
+        let is_default = page.path.ends_with(".csv") && page.currencies.names.iter().any(String::is_empty);
+        let currency = if is_default { "" } else { page.currencies.choose(&page.remembered_currency) };
+        page.params.set("currency", currency_label(currency));
     }
+}
+
+/// A player with only the default currency may be in a room that has others.
+async fn needs_label(page: &PageContext, player: &str) -> bool {
+    page.currencies.may_have_named() || (!player.is_empty() && list_currencies(page, "").await.may_have_named())
 }
 
 /// Returns an empty string if the call fails, because the page's own call then reports why.

@@ -76,7 +76,7 @@ fn rank_currencies(page: &pb::ListWalletsResponse, of_tables: Vec<String>) -> Cu
     }
 
     let mut ranked = Vec::from_iter(wallet_counts);
-    ranked.sort_by_key(|(name, count)| Reverse((name.is_empty() && *count > 0, *count)));
+    ranked.sort_by_key(|(_, count)| Reverse(*count));
     let names = ranked.into_iter().map(|(name, _)| name).collect();
     CurrencyList { names, is_partial: !page.next_page_token.is_empty() }
 }

@@ -43,7 +43,9 @@ test("a chosen currency is remembered, but links and files keep their own", asyn
   await room.api.deposit({ playerId: "dan", amount: 9n, currency: "usd" });
 
   await tab.goto("/results");
-  assert.deepEqual(await tab.locator("#filter option").allTextContents(), ["(default)", "eur", "usd"]);
+  assert.deepEqual(await tab.locator("#filter option").allTextContents(), ["eur", "(default)", "usd"]);
+  await tab.selectOption("#filter select", "(default)");
+  await follow(tab, "Show");
   await shows(tab, "#results", "Nobody has played in the default currency");
   await tab.selectOption("#filter select", "eur");
   await follow(tab, "Show");
@@ -67,6 +69,20 @@ test("a chosen currency is remembered, but links and files keep their own", asyn
   await submit(tab, { Player: "ann", Amount: "5", Currency: "" }, "Continue");
   await tab.goBack();
   assert.equal(await tab.getByLabel("Currency").inputValue(), "");
+});
+
+test("one wallet in the default currency does not hide the room's usual one, and is named", async () => {
+  const { room, tab } = await openEuroRoom();
+  await room.api.deposit({ playerId: "eve", amount: 7n });
+
+  await tab.goto("/players");
+  await shows(tab, "main table", /ann\s+eur/);
+  assert.match(await (await tab.request.get("/wallets.csv")).text(), /eve/);
+
+  await tab.goto("/player?id=eve");
+  await shows(tab, "h1", /eve\s+\(default\)/);
+  await tab.goto("/players?currency=(default)");
+  await shows(tab, "main table", /eve\s+\(default\)/);
 });
 
 test("a new currency needs a confirmation", async () => {

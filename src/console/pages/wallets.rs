@@ -35,7 +35,7 @@ pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest)
     let in_currency = if is_for_all_players { context.in_currency() } else { String::new() };
     let none = &format!("No wallet{in_currency} yet. A player's first deposit makes one.");
     Ok(html! {
-        @if page.wallets.iter().all(|wallet| wallet.currency.is_empty()) {
+        @if in_currency.is_empty() && page.wallets.iter().all(|wallet| wallet.currency.is_empty()) {
             (widgets::data_table(["Player", "#Balance"], rows.map(|[player, _, balance]| [player, balance]), none))
         } @else { (widgets::data_table(["Player", "Currency", "#Balance"], rows, none)) }
         (links::pager(context, "wallets", &page.next_page_token))
