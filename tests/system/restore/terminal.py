@@ -125,7 +125,7 @@ class Terminal(ExitStack):
 
     def adapt(self, commands: str) -> str:
         if self.server:
-            commands = re.sub(r"@db1/(\w+)[^']*", rf"@{self.server.address}/\1", commands)
+            commands = re.sub(r"@db\.example\.com/(\w+)[^']*", rf"@{self.server.address}/\1", commands)
         if "dealer.example.com" in commands:
             commands = commands.replace("https://dealer.example.com:50051", address_in(self.folder / "usual.log"))
         return commands

@@ -21,7 +21,7 @@ def blocks(page: str, heading: str = "", language: str = "sh") -> list[str]:
     if heading:
         text = text.split(f"# {heading}\n")[1].split("\n## ")[0].split("\n### ")[0]
     found = re.findall(rf"(?ms)^ *```{language}\n(.*?)^ *```", text)
-    return [textwrap.dedent(it).replace("@db1/", "@db.example.com/").replace("192.0.2.7", "127.0.0.1") for it in found]
+    return [textwrap.dedent(it).replace("192.0.2.7", "127.0.0.1") for it in found]
 
 
 def checked(*steps: str) -> str:
