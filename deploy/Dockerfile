@@ -4,7 +4,7 @@
 #
 # docs/operate/containers.md#the-image describes its contents and the build arguments.
 
-ARG RUST_IMAGE=rust:1.95-slim-trixie
+ARG RUST_IMAGE=rust:1.100-slim-trixie
 ARG RUNTIME_IMAGE=scratch
 
 FROM ${RUST_IMAGE} AS build

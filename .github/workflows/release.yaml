@@ -19,11 +19,11 @@ jobs:
         include:
           - system: Linux x86-64
             runner: ubuntu-24.04
-            container: rust:1.95-bookworm
+            container: rust:1.100-bookworm
             packages: true
           - system: Linux ARM
             runner: ubuntu-24.04-arm
-            container: rust:1.95-bookworm
+            container: rust:1.100-bookworm
           - system: macOS
             runner: macos-15
           - system: Windows
@@ -36,7 +36,7 @@ jobs:
       run:
         shell: bash
     env:
-      RUSTUP_TOOLCHAIN: "1.95"
+      RUSTUP_TOOLCHAIN: "1.100"
     steps:
       - uses: actions/checkout@v6
         with:
@@ -44,7 +44,7 @@ jobs:
       - if: matrix.packages
         uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "26"
       - if: runner.os != 'Linux'
         uses: actions/setup-python@v6
         with:

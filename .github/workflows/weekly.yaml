@@ -37,7 +37,7 @@ jobs:
     # The tests need Debian's packages, and root with the right to create namespaces.
     # --init reaps the servers that they kill. Browsers and Postgres need more than Docker's 64 MB of shared memory.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init --shm-size 2g
     timeout-minutes: 240
     env:
@@ -53,7 +53,7 @@ jobs:
         run: chown -R root:root "$GITHUB_WORKSPACE" "$HOME"
       - uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "26"
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

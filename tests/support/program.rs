@@ -15,9 +15,9 @@ pub fn program() -> String {
 /// package's binary, so the one in the target folder could be stale. After a plain `cargo test`, there is nothing to
 /// compile.
 fn build_binary() -> Result<String, String> {
-    // The path of the test binary is TARGET/PROFILE/deps/NAME.
+    // The path of the test binary is TARGET/PROFILE/build/PACKAGE/HASH/out/NAME.
     let test = env::current_exe().expect("the path of this test");
-    let folder = test.ancestors().nth(2).expect("the folder of the profile");
+    let folder = test.ancestors().nth(5).expect("the folder of the profile");
     let profile = folder.file_name().filter(|name| *name != "debug").unwrap_or("dev".as_ref());
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["build", "--locked", "--message-format=json-render-diagnostics"]);
@@ -33,5 +33,5 @@ fn build_binary() -> Result<String, String> {
     let output = cargo.current_dir(crate::root()).output().map_err(|error| error.to_string())?;
     let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
     let path = messages.map_while(Result::ok).find_map(|message| message["executable"].as_str().map(str::to_owned));
-    path.filter(|_| output.status.success()).ok_or_else(|| String::from_utf8_lossy(&output.stderr).into_owned())
+    path.filter(|_| output.status.success()).ok_or_else(|| String::from_utf8_lossy_owned(output.stderr))
 }
