@@ -102,7 +102,7 @@ pub struct IntactTable {
 pub enum VerifyTableError {
     /// The audit found a problem.
     #[error(transparent)]
-    Found(#[from] Finding),
+    Found(#[from] Box<Finding>),
     /// The store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -118,7 +118,7 @@ pub async fn verify_table(store: &dyn Store, table: TableId) -> Result<IntactTab
     let hash = result?;
     let AuditResult { progress, findings, .. } = report.into();
     match findings.into_iter().find(|finding| !matches!(finding, Finding::Time { .. })) {
-        Some(finding) => Err(finding.into()),
+        Some(finding) => Err(Box::new(finding).into()),
         None => Ok(IntactTable { records: progress.records, hands: progress.hands, hash }),
     }
 }

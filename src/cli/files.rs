@@ -115,7 +115,7 @@ impl AtomicFile {
 }
 
 pub(super) fn parent_folder(path: &Path) -> &Path {
-    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+    path.parent().filter(|folder| !folder.is_empty()).unwrap_or(Path::new("."))
 }
 
 /// Syncs the parent folder, so that creating, replacing or removing `path` is durable.
@@ -125,7 +125,7 @@ pub(super) fn sync_parent_folder(path: &Path) -> io::Result<()> {
 
 /// Creates a folder and its missing parents, durably.
 pub(super) fn create_folders(path: &Path) -> io::Result<()> {
-    let missing: Vec<&Path> = path.ancestors().take_while(|it| !it.as_os_str().is_empty() && !it.exists()).collect();
+    let missing: Vec<&Path> = path.ancestors().take_while(|it| !it.is_empty() && !it.exists()).collect();
     fs::create_dir_all(path)?;
     missing.into_iter().try_for_each(sync_parent_folder)
 }

@@ -23,7 +23,7 @@ pub fn parse() -> Cli {
 
     // Parse once while ignoring errors, to find the configuration file that supplies the defaults.
     let preview = Cli::command().ignore_errors(true).try_get_matches_from(&arguments).ok();
-    let inputs = preview.as_ref().map(InputFiles::from_matches).unwrap_or_default();
+    let inputs = preview.as_ref().map_or_default(InputFiles::from_matches);
     let (command, mut errors) = apply_config_file_if_used(command, preview.as_ref())
         .unwrap_or_else(|error| exit_with_errors(vec![error], &inputs));
     errors.extend(preview.iter().flat_map(|preview| find_empty_overrides(&command, preview)));
@@ -116,7 +116,7 @@ fn map_options(command: clap::Command, change: &dyn Fn(Arg) -> Arg) -> clap::Com
 
 /// Returns the path of the configuration file, which must be read before the other options are parsed.
 fn config_file_path(matches: &ArgMatches) -> Option<PathBuf> {
-    matches.get_one::<PathBuf>("config").filter(|path| !path.as_os_str().is_empty()).cloned()
+    matches.get_one::<PathBuf>("config").filter(|path| !path.is_empty()).cloned()
 }
 
 /// Calls [`apply_config_file`] if `preview` names a configuration file, and its subcommand uses one.

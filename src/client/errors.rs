@@ -13,7 +13,7 @@ const CONNECTION_LOST: &str = "razz-connection-lost";
 /// Returns the name of the status's `razz.dealer.v1.ErrorReason` without its prefix, or an empty string if the status
 /// has no reason.
 pub fn reason(status: &Status) -> String {
-    status.get_details_error_info().map(|info| info.reason).unwrap_or_default()
+    status.get_details_error_info().map_or_default(|info| info.reason)
 }
 
 /// Returns the status message if `error` is a gRPC status.

@@ -45,7 +45,7 @@ pub async fn check_health(address: &Address, tls: Option<&Tls>, health: Health) 
     }
 
     let why = response.metadata().get_bin(NOT_READY_HEADER).and_then(|why| why.to_bytes().ok());
-    let why = why.map(|why| format!(": {}", String::from_utf8_lossy(&why))).unwrap_or_default();
+    let why = why.map_or_default(|why| format!(": {}", String::from_utf8_lossy(&why)));
     bail!("the service reports the status {}{why}", status.as_str_name())
 }
 

@@ -13,7 +13,6 @@ mod problem;
 mod request;
 mod view;
 
-use std::convert::Infallible;
 use std::future::ready;
 use std::time::Duration;
 
@@ -117,7 +116,7 @@ impl Client {
 
     /// Creates a client of a dealer in this process. `connect` opens a connection to it.
     pub(crate) fn in_process(connect: impl Fn() -> DuplexStream + Send + 'static) -> Client {
-        let connector = tower::service_fn(move |_| ready(Ok::<_, Infallible>(TokioIo::new(connect()))));
+        let connector = tower::service_fn(move |_| ready(Ok::<_, !>(TokioIo::new(connect()))));
         let channel = Endpoint::from_static("http://localhost").connect_with_connector_lazy(connector);
         new_client(InterceptedService::new(channel, Bearer::new(None)))
     }

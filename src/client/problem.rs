@@ -90,9 +90,8 @@ impl From<Status> for Problem {
             _ => ProblemKind::Failed,
         };
 
-        let violations = status.get_details_bad_request().map(|bad| bad.field_violations).unwrap_or_default();
-        let (reason, metadata) =
-            status.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
+        let violations = status.get_details_bad_request().map_or_default(|bad| bad.field_violations);
+        let (reason, metadata) = status.get_details_error_info().map_or_default(|info| (info.reason, info.metadata));
 
         Problem {
             reason,

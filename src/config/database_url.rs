@@ -57,7 +57,7 @@ impl DatabaseUrl {
             text.strip_prefix("sqlite://").or_else(|| text.strip_prefix("sqlite:")).map(strip_slash_before_drive);
         let path = in_url.unwrap_or(text);
         if path.is_empty() || looks_like_server_address(os::without_drive(path)) {
-            return Err(DatabaseUrlError::Kind(redacted_url(text).map_or_else(String::new, |url| format!(" {url:?}"))));
+            return Err(DatabaseUrlError::Kind(redacted_url(text).map_or_default(|url| format!(" {url:?}"))));
         }
         Ok(DatabaseUrl::Sqlite(PathBuf::from(in_url.map_or(Ok(path), parse_sqlite_path)?)))
     }
@@ -162,7 +162,7 @@ fn redacted_url(text: &str) -> Option<String> {
     let host = url.host_str().unwrap_or_default();
     let role = url.username();
     let path = url.path();
-    let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+    let port = url.port().map_or_default(|port| format!(":{port}"));
     let at = if role.is_empty() { "" } else { "@" };
     // Allow the colons of an IPv6 address and the `%2F` of a socket path.
     let parts = [role, path, &host.replace("%2F", "/").replace(['[', ']', ':'], "")];

@@ -53,7 +53,7 @@ pub fn read_file(text: &str) -> Result<(Vec<FileOption>, Vec<ConfigFileError>), 
     };
     let document = Document::parse(text).map_err(|error| {
         let line = line_of(error.span());
-        let advice = text.lines().nth(line - 1).map(advise_on_syntax).unwrap_or_default();
+        let advice = text.lines().nth(line - 1).map_or_default(advise_on_syntax);
         ConfigFileError { line, message: [error.message(), &advice].concat() }
     })?;
 

@@ -7,7 +7,6 @@ mod limits;
 mod proxy;
 mod webhooks;
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -201,7 +200,7 @@ pub struct LogKeysConfig {
 impl LogKeysConfig {
     /// Returns the key file paths. Empty values are skipped, because scripts often pass on unset variables.
     pub(crate) fn files(&self) -> impl Iterator<Item = &Path> {
-        self.tlog_key_file.iter().map(PathBuf::as_path).filter(|path| !path.as_os_str().is_empty())
+        self.tlog_key_file.iter().map(PathBuf::as_path).filter(|path| !path.is_empty())
     }
 }
 
@@ -219,7 +218,7 @@ pub struct WitnessConfig {
 impl WitnessConfig {
     /// Returns the path. An empty value counts as none, because scripts often pass on unset variables.
     pub(crate) fn file(&self) -> Option<&Path> {
-        self.witness_file.as_deref().filter(|path| !path.as_os_str().is_empty())
+        self.witness_file.as_deref().filter(|path| !path.is_empty())
     }
 }
 
@@ -287,7 +286,7 @@ pub(crate) fn parse_switch(text: &str) -> Result<bool, String> {
 
 /// Replaces an empty log filter with the default, because scripts often pass on unset variables.
 #[expect(clippy::unnecessary_wraps, reason = "`clap` needs a `Result`")]
-pub(crate) fn parse_log_filter(text: &str) -> Result<String, Infallible> {
+pub(crate) fn parse_log_filter(text: &str) -> Result<String, !> {
     Ok(if text.trim().is_empty() { "info" } else { text }.to_owned())
 }
 

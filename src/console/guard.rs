@@ -93,7 +93,7 @@ pub(super) fn token_from_cookie(request: &Parts) -> Option<String> {
 /// behind a proxy. Without `lifetime_seconds`, the cookie expires when the browser closes.
 pub(super) fn build_cookie(request: &Parts, token: &str, lifetime_seconds: Option<i64>) -> String {
     let secure = if header(request, "origin").starts_with("https:") { "; Secure" } else { "" };
-    let age = lifetime_seconds.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
+    let age = lifetime_seconds.map_or_default(|seconds| format!("; Max-Age={seconds}"));
     format!("{}={token}{age}; Path=/; HttpOnly; SameSite=Strict{secure}", cookie_name(request))
 }
 

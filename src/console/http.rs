@@ -1,6 +1,5 @@
 //! HTTP helpers that parse request parameters, and build URLs and responses.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
@@ -93,7 +92,7 @@ pub(super) fn streaming_response(
     content_type: &'static str,
     parts: impl Stream<Item = String> + Send + 'static,
 ) -> Response {
-    let body = Body::from_stream(parts.map(Ok::<_, Infallible>));
+    let body = Body::from_stream(parts.map(Ok::<_, !>));
     // Without this header, nginx would buffer the stream.
     ([("x-accel-buffering", "no")], file_response(content_type, body)).into_response()
 }

@@ -164,6 +164,8 @@ impl Permits {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use tokio::sync::Mutex;
 
     use super::{DealerError, lock_with_timeout};
@@ -177,7 +179,7 @@ mod tests {
 
         let result = lock_with_timeout(&mutex).await;
 
-        assert!(matches!(result, Err(DealerError::Busy)));
+        assert_matches!(result, Err(DealerError::Busy));
         assert_eq!(stopwatch.elapsed().as_secs(), 10);
     }
 }

@@ -156,10 +156,10 @@ pub fn take_over(secret: &CardSecret, of: HandRef, seat: Seat, sealed: &[u8]) ->
         b"",
     );
     let plain = Zeroizing::new(plain.map_err(|_| HandoverError::NotOpened)?);
-    plain.chunks_exact(CARD_BYTES).map(|bytes| decode_card(bytes).ok_or(HandoverError::NoCards)).collect()
+    plain.as_chunks().0.iter().map(|bytes| decode_card(bytes).ok_or(HandoverError::NoCards)).collect()
 }
 
-fn decode_card(bytes: &[u8]) -> Option<Revealed> {
+fn decode_card(bytes: &[u8; CARD_BYTES]) -> Option<Revealed> {
     let (&[position, card], salt) = bytes.split_first_chunk::<2>()?;
     if usize::from(position) >= Card::COUNT {
         return None;

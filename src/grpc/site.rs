@@ -1,6 +1,5 @@
 //! Serves pages to browsers over the dealer's transport, with the same TLS, timeouts and connection limits.
 
-use std::convert::Infallible;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -45,7 +44,7 @@ impl PageServer {
     pub async fn serve(self, pages: PageHandler, stop: BoxFuture<()>) {
         let service = tower::service_fn(move |request: Request<tonic::body::Body>| {
             let response = handle_request(Arc::clone(&pages), request.map(Body::new));
-            async move { Ok::<_, Infallible>(response.await.map(tonic::body::Body::new)) }
+            async move { Ok::<_, !>(response.await.map(tonic::body::Body::new)) }
         });
         // There is no per-address limit, because all visitors may share one proxy. If the site is full, the address
         // with the most connections gives one up.
@@ -138,7 +137,7 @@ mod tests {
     async fn panic_in_page_handler_fails_only_that_response() {
         let pages: PageHandler = Arc::new(|request: Request<Body>| -> BoxFuture<Response<Body>> {
             assert!(request.uri() == "/stream", "a planted panic");
-            let chunks = poll_fn(|_| -> Poll<Option<Result<Bytes, Infallible>>> { panic!("a planted panic") });
+            let chunks = poll_fn(|_| -> Poll<Option<Result<Bytes, !>>> { panic!("a planted panic") });
             Box::pin(std::future::ready(Response::new(Body::from_stream(chunks))))
         });
         let get =

@@ -51,7 +51,7 @@ impl GameEvent {
             GameEventKind::ClockRestarted => "gets the full time to act again".to_owned(),
             GameEventKind::BetReturned(chips) => format!("gets back the uncalled {chips}"),
             GameEventKind::HandShown(_, low) => {
-                let value = low.map(|low| format!(": {}", low_in_words(low))).unwrap_or_default();
+                let value = low.map_or_default(|low| format!(": {}", low_in_words(low)));
                 format!("shows {}{value}", format_cards(self.cards(known).into_iter().flatten()))
             }
             GameEventKind::PotWon { chips, pot, low } => {
@@ -60,7 +60,7 @@ impl GameEvent {
                     PotPart::Main => " from the main pot".to_owned(),
                     PotPart::Side(number) => format!(" from side pot {number}"),
                 };
-                let with = low.map(|low| format!(" with {}", low_in_words(low))).unwrap_or_default();
+                let with = low.map_or_default(|low| format!(" with {}", low_in_words(low)));
                 format!("wins {chips}{from}{with}")
             }
             GameEventKind::HandSettled(rake) if rake.is_zero() => "The hand is settled".to_owned(),
@@ -89,7 +89,7 @@ fn describe_deck_cut(made: SeatSet, missing: SeatSet) -> String {
     let by = made
         .format_seat_list()
         .map_or_else(|| "Nobody cuts the deck".to_owned(), |seats| format!("The deck is cut by {seats}"));
-    by + &missing.format_seat_list().map(|seats| format!("; no cut came from {seats}")).unwrap_or_default()
+    by + &missing.format_seat_list().map_or_default(|seats| format!("; no cut came from {seats}"))
 }
 
 fn describe_departure(chips: Chips, cause: LeaveCause) -> String {

@@ -37,7 +37,7 @@ impl Caller {
         let certificate = Certificate::from_der(der).map_err(|_| BadCertificate::Unreadable)?;
         let certificate = certificate.tbs_certificate();
         let names = certificate.get_extension::<SubjectAltName>().map_err(|_| BadCertificate::Unreadable)?;
-        let names = names.map(|(_, SubjectAltName(names))| names).unwrap_or_default();
+        let names = names.map_or_default(|(_, SubjectAltName(names))| names);
         let mut uris = names.iter().filter_map(|name| match name {
             GeneralName::UniformResourceIdentifier(uri) => uri.as_str().strip_prefix(SCHEME),
             _ => None,

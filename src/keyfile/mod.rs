@@ -211,7 +211,7 @@ fn create(path: &Path, world: &World) -> Result<(), KeyFileError> {
 
 /// Creates a file atomically via a temporary name, so `path` is never partly written. Fails if `path` exists.
 fn write_new_file(path: &Path, text: &[u8]) -> std::io::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let folder = path.parent().filter(|folder| !folder.is_empty()).unwrap_or(Path::new("."));
     let mut builder = tempfile::Builder::new();
     let mut file =
         builder.prefix(".razz-dealer-key-").make_in(folder, |name| os::create_file(name, os::PRIVATE_MODE))?;

@@ -224,7 +224,7 @@ fn encode_transfer(transfer: &Transfer) -> pb::Transfer {
         TransferKind::FromHouse(purpose) => Kind::FromHouse(pb::FromHouse { purpose: purpose as i32 }),
         TransferKind::ToPlayer(purpose) => Kind::ToPlayer(pb::ToPlayer {
             purpose: purpose as i32,
-            player_id: transfer.payee.as_ref().map(id).unwrap_or_default(),
+            player_id: transfer.payee.as_ref().map_or_default(id),
         }),
     };
 
@@ -386,15 +386,15 @@ fn encode_shown_card(position: u8, card: Card) -> pb::ShownCard {
 }
 
 fn encode_key(key: Option<&CardKey>) -> Vec<u8> {
-    key.map(|key| key.bytes().to_vec()).unwrap_or_default()
+    key.map_or_default(|key| key.bytes().to_vec())
 }
 
 fn encode_pledge(pledge: Option<&Pledge>) -> Vec<u8> {
-    pledge.map(|pledge| pledge.bytes().to_vec()).unwrap_or_default()
+    pledge.map_or_default(|pledge| pledge.bytes().to_vec())
 }
 
 fn encode_name(name: Option<&PlayerName>) -> String {
-    name.map(|name| name.as_str().to_owned()).unwrap_or_default()
+    name.map_or_default(|name| name.as_str().to_owned())
 }
 
 fn number(seat: Seat) -> i32 {

@@ -124,7 +124,7 @@ impl Snapshot<'_> {
         let totals = self.store.read_totals(&query).await?;
 
         let find = |span| totals.rows.iter().find(|(key, _)| (key.span, key.figure) == (span, Figure::SeatChanges));
-        let [all_time, recent] = [Span::AllTime, Span::Day].map(|span| find(span).map(|row| row.1).unwrap_or_default());
+        let [all_time, recent] = [Span::AllTime, Span::Day].map(|span| find(span).map_or_default(|row| row.1));
         let unread = UnreadChanges { first_day, open_seats: all_time.amount, recent: recent.entries };
         Ok((totals.size, (totals.unreadable == 0).then_some(unread)))
     }

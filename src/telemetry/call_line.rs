@@ -220,7 +220,7 @@ fn shorten(text: &str) -> &str {
 }
 
 fn network_name(peer: Option<PeerAddress>) -> String {
-    peer.map(|peer| peer.network.to_string()).unwrap_or_default()
+    peer.map_or_default(|peer| peer.network.to_string())
 }
 
 /// Logs a token that a console has rejected. The dealer's own line has only the console's address.

@@ -44,7 +44,7 @@ const OTHER_PROPAGATORS: [&str; 6] = ["b3", "b3multi", "jaeger", "ottrace", "xra
 /// Whether a call joins the trace of its `traceparent` header. `OTEL_PROPAGATORS` can turn that off.
 pub(super) fn propagates_trace_context() -> bool {
     static IS_ON: LazyLock<bool> = LazyLock::new(|| {
-        let names = Variable::read("OTEL_PROPAGATORS").map(|list| list.keywords()).unwrap_or_default();
+        let names = Variable::read("OTEL_PROPAGATORS").map_or_default(|list| list.keywords());
         let wants_another = names.iter().any(|name| name == "none" || OTHER_PROPAGATORS.contains(&name.as_str()));
         names.iter().any(|name| name == "tracecontext") || !wants_another
     });

@@ -1,6 +1,5 @@
 //! The HTTP endpoint from which Prometheus scrapes metrics.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,9 +51,8 @@ async fn serve_metrics(listener: TcpListener, registry: Registry) {
 
         let registry = registry.clone();
         tokio::spawn(async move {
-            let service = service_fn(|request| {
-                std::future::ready(Ok::<_, Infallible>(build_metrics_response(&request, &registry)))
-            });
+            let service =
+                service_fn(|request| std::future::ready(Ok::<_, !>(build_metrics_response(&request, &registry))));
             let connection = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(stream), service);
             // Client errors and timeouts can be ignored.
             let _ = tokio::time::timeout(CONNECTION_TIMEOUT, catch_panics(connection)).await;

@@ -32,7 +32,8 @@ impl Tile {
         while let Some(below) = rows.last().filter(|below| below.len() > 1) {
             let height = rows.len();
             let reused = &earlier.row(height)[..same >> height];
-            let new = below.chunks_exact(2).skip(reused.len()).map(|pair| TreeHash::of_pair(pair[0], pair[1]));
+            let new =
+                below.as_chunks().0.iter().skip(reused.len()).map(|&[left, right]| TreeHash::of_pair(left, right));
             rows.push(reused.iter().copied().chain(new).collect());
         }
         Tile { leaves: Vec::new(), rows }

@@ -68,7 +68,7 @@ async fn start_collector() -> SocketAddr {
 
 async fn discard_export(
     request: Request<Incoming>,
-) -> Result<Response<impl hyper::body::Body<Data = Bytes, Error = std::convert::Infallible>>, hyper::Error> {
+) -> Result<Response<impl hyper::body::Body<Data = Bytes, Error = !>>, hyper::Error> {
     let mut body = request.into_body();
     while let Some(frame) = body.frame().await {
         frame?;

@@ -123,7 +123,7 @@ fn r38_timeout_at_showdown_counts_as_missed_turn_only_in_revision_1() {
     for (revision, missed_turns) in [(1, 1), (2, 0)] {
         let (hand, timed_out) = play_hand(opening(revision, 1, &stacks), false);
 
-        assert!(!timed_out.is_empty());
+        assert_ne!(timed_out, []);
         assert!(timed_out.iter().all(|&seat| hand.time_used(seat).missed_turns == missed_turns));
     }
 }

@@ -2,6 +2,7 @@
 //! determines the order, which is exactly uniform. A sealed deck opens unchanged or not at all, and no secret can be
 //! printed.
 
+use std::assert_matches;
 use std::fs;
 #[cfg(unix)]
 use std::os::unix::fs::PermissionsExt;
@@ -165,7 +166,7 @@ fn open_error(key: &SealingKey, table: [u8; 16], hand: u64, sealed: &[u8]) -> Se
 #[test]
 fn sealed_deck_round_trips() {
     let opened = open(&sealing_key(), TABLE, HAND, &sealed_deck()).expect("opens");
-    assert!(matches!(&opened, DeckSecret::Seed(seed) if seed.bytes() == &ascending_bytes(0)), "{opened:?}");
+    assert_matches!(&opened, DeckSecret::Seed(seed) if seed.bytes() == &ascending_bytes(0));
     assert_eq!(deck_from_secret(&opened), order(&Seed::new(ascending_bytes(0))));
 
     let scripted =
@@ -319,7 +320,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
     for text in damaged {
         fs::write(&path, &text).expect("writes");
         let why = load_or_create(&path, &world).expect_err("is refused");
-        assert!(matches!(why, KeyFileError::Damaged { .. }), "{text}: {why}");
+        assert_matches!(why, KeyFileError::Damaged { .. }, "{text}: {why}");
         assert!(!why.to_string().contains(&hex[2..10]), "the key is in no error text");
         assert_eq!(fs::read_to_string(&path).expect("reads"), text, "never overwritten");
     }
@@ -327,7 +328,7 @@ fn damaged_key_file_is_rejected_and_not_overwritten() {
     // A newer version is not reported as damage.
     fs::write(&path, original.replace("v1", "v2")).expect("writes");
     let why = load_or_create(&path, &world).expect_err("is refused");
-    assert!(matches!(why, KeyFileError::UnknownVersion { found, .. } if found == "v2"));
+    assert_matches!(why, KeyFileError::UnknownVersion { found, .. } if found == "v2");
 }
 
 #[test]
@@ -336,12 +337,12 @@ fn key_file_creation_fails_without_entropy_or_directory() {
     let path = key_path(&folder);
 
     let why = load_or_create(&path, &World::without_entropy()).expect_err("is refused");
-    assert!(matches!(why, KeyFileError::NoEntropy(_)));
+    assert_matches!(why, KeyFileError::NoEntropy(_));
     assert!(!path.exists());
 
     let nowhere = folder.path().join("no-such-folder").join("dealer.key");
     let why = load_or_create(&nowhere, &World::system()).expect_err("is refused");
-    assert!(matches!(why, KeyFileError::Unwritable { .. }), "{why}");
+    assert_matches!(why, KeyFileError::Unwritable { .. }, "{why}");
 }
 
 #[test]

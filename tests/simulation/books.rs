@@ -226,7 +226,7 @@ fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb
         refunds: sum(entries, period, |entry| entry.refund),
         rake: sum(entries, period, |entry| entry.rake),
         closing: Some(balances_at(entries, period.end)),
-        currency: entries.first().map(|entry| entry.currency.clone()).unwrap_or_default(),
+        currency: entries.first().map_or_default(|entry| entry.currency.clone()),
         provisional: false,
         standby_behind: false,
     }

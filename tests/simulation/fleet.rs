@@ -1,5 +1,6 @@
 //! A group of dealers that share one store, and that the simulation can kill and restart.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -169,7 +170,7 @@ impl Fleet {
         let signed = async {
             // Retry, because the scheduler makes some store calls fail.
             while let Err(error) = log.sign_first_checkpoint().await.and(log.catch_up().await) {
-                assert!(matches!(error, LogError::Store(_)), "{error}");
+                assert_matches!(error, LogError::Store(_), "{error}");
             }
             // Simulate the standby, which eventually confirms all writes.
             self.store.data().log.confirm();

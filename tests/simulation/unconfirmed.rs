@@ -111,7 +111,7 @@ struct Observer {
 impl Observer {
     /// Calls the dealers in turn, forever. The observer learns the ID of the latest hand from the store.
     async fn run(self, fleet: Rc<Fleet>) {
-        for call in 0.. {
+        for call in 0..=u64::MAX {
             tokio::time::sleep(20 * STEP).await;
             let latest = fleet.store.data().tables.get(&self.table).and_then(|table| table.latest);
             let Some(latest) = latest else { continue };

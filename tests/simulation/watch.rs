@@ -35,7 +35,7 @@ async fn dealer_with_players(players: u8, spectator_delay_ms: u32) -> TestDealer
 /// Checks that the stream reaches the table's current state immediately.
 async fn assert_up_to_date(dealer: &TestDealer, watch: &mut TableWatch) {
     let now = dealer.table().await;
-    let present = (now.tip, now.hand.map(|hand| hand.tip).unwrap_or_default());
+    let present = (now.tip, now.hand.map_or_default(|hand| hand.tip));
     let catch_up = async {
         loop {
             let place = watch.next().await.expect("an update").place;
@@ -98,5 +98,5 @@ async fn delayed_hand_stream_sends_heartbeats() {
 
     let heartbeat = timeout(Duration::from_secs(45), watch.next()).await.expect("a heartbeat").expect("no error");
 
-    assert!(heartbeat.expect("an update").hand.view.seats.is_empty());
+    assert_eq!(heartbeat.expect("an update").hand.view.seats, []);
 }

@@ -86,7 +86,7 @@ impl Collector {
 
 /// Returns the value of the attribute `name` as text, or an empty string if the attribute is missing.
 pub fn attribute_text(attributes: &[KeyValue], name: &str) -> String {
-    attributes.iter().find(|one| one.key == name).map(|one| value_text(one.value.as_ref())).unwrap_or_default()
+    attributes.iter().find(|one| one.key == name).map_or_default(|one| value_text(one.value.as_ref()))
 }
 
 /// Formats an OpenTelemetry value as text.

@@ -122,7 +122,7 @@ impl Process {
         let pipes = [self.0.stdout.take().map(read_all), self.0.stderr.take().map(read_all)];
         let status = wait(&mut self.0, within);
         let read = |pipe: mpsc::Receiver<_>| pipe.recv_timeout(TIMEOUT).expect("the end of the output");
-        let [stdout, stderr] = pipes.map(|pipe| pipe.map(read).unwrap_or_default());
+        let [stdout, stderr] = pipes.map(|pipe| pipe.map_or_default(read));
         Output { status, stdout, stderr }
     }
 }
@@ -272,7 +272,7 @@ impl ServeProcess {
     /// Waits until the log of the process contains `text`.
     #[track_caller]
     pub fn wait_for_log(&self, text: &str) {
-        eventually_blocking(TIMEOUT, text, || self.log().contains(text).then_some(()).ok_or_else(|| self.log()));
+        eventually_blocking(TIMEOUT, text, || self.log().contains(text).ok_or_else(|| self.log()));
     }
 
     pub async fn client(&self) -> Client {

@@ -38,7 +38,7 @@ pub fn url(server: &str, role: Option<&str>, database: &str) -> String {
     let (scheme, rest) = server.split_once("://").expect("a URL");
     let (authority, path) = rest.split_once('/').expect("a URL with a database");
     let (user, host) = authority.rsplit_once('@').expect("a URL with a role");
-    let query = path.split_once('?').map(|(_, query)| format!("?{query}")).unwrap_or_default();
+    let query = path.split_once('?').map_or_default(|(_, query)| format!("?{query}"));
     // The test roles have the same password as the superuser, if the superuser has one.
     let role = role.map_or_else(
         || user.to_owned(),
@@ -63,7 +63,7 @@ fn random_database_name() -> String {
 async fn create_template(server: &str) -> String {
     let password = server.split_once("://").and_then(|(_, rest)| rest.split_once('@')).map(|(user, _)| user);
     let password = password.and_then(|user| user.split_once(':')).map(|(_, password)| password);
-    let password = password.map(|password| format!("PASSWORD '{password}'")).unwrap_or_default();
+    let password = password.map_or_default(|password| format!("PASSWORD '{password}'"));
     for role in ["owner", "dealer", "clerk"] {
         run(
             server,

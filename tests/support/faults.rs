@@ -133,7 +133,7 @@ impl Store for FaultyStore {
         self.end_commits.fetch_add(u64::from(matches!(commit, Commit::End(_))), Ordering::Relaxed);
         self.table_commits.fetch_add(u64::from(matches!(commit, Commit::Table(_))), Ordering::Relaxed);
         let decrement = |until: u64| until.checked_sub(1);
-        if self.countdown.fetch_update(Ordering::Relaxed, Ordering::Relaxed, decrement) != Ok(1) {
+        if self.countdown.try_update(Ordering::Relaxed, Ordering::Relaxed, decrement) != Ok(1) {
             return self.store.commit(epoch, commit).await;
         }
         if self.fault == Fault::Block {

@@ -48,7 +48,7 @@ pub fn encode_leaf(hand: HandId, records: &[Vec<u8>]) -> Vec<u8> {
         Some(pb::hand_event::Kind::HandOpened(opened)) => opened.number,
         _ => 1,
     };
-    let hash = chain_records(hand, records).last().map(|last| last.hash).unwrap_or_default();
+    let hash = chain_records(hand, records).last().map_or_default(|last| last.hash);
     Leaf { subject: Subject::Hand { table, number, hand }, hash }.encode()
 }
 
@@ -164,7 +164,7 @@ impl ForgedHand {
             let ends = (applies && hand.is_played_out())
                 || record.events.iter().any(|it| matches!(it, Event::PotAwarded(_) | Event::HandVoided { .. }));
             if ends && !std::mem::replace(&mut is_over, true) {
-                record.proof.nodes = commitment.multiproof(&revealed).map(|proof| proof.nodes).unwrap_or_default();
+                record.proof.nodes = commitment.multiproof(&revealed).map_or_default(|proof| proof.nodes);
             }
             if opens && matches!(record.events.last(), Some(Event::HandSettled { .. })) {
                 record.proof.deck = Some(open_deck(&self.secret));

@@ -55,7 +55,7 @@ impl Secrets {
         }
         // A database server may delete a file at any time.
         let Ok(data) = std::fs::read(place) else { return Vec::new() };
-        let name = place.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+        let name = place.file_name().map_or_default(|name| name.to_string_lossy().into_owned());
         self.find(&data).into_iter().map(|secret| format!("file {name}: {secret}")).collect()
     }
 

@@ -42,8 +42,8 @@ pub const LAYERS: &[(&str, &[&str])] = &[
 
 /// Returns the module path of a file or folder in `src/`.
 fn module_path(path: &str) -> Vec<&str> {
-    let path = path.strip_suffix(".rs").unwrap_or(path);
-    path.strip_suffix("/mod").unwrap_or(path).split('/').skip(1).collect()
+    let path = path.trim_suffix(".rs");
+    path.trim_suffix("/mod").split('/').skip(1).collect()
 }
 
 fn layer_of(layers: &[&str], name: &str) -> Option<usize> {

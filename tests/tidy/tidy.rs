@@ -189,7 +189,7 @@ const LINE_CHARS: usize = 120;
 /// Returns the top-level module of a file in `src/`, and the nesting depth of the file's own module.
 fn top_module(path: &str) -> Option<(&str, usize)> {
     let inner = path.strip_prefix("src/")?.strip_suffix(".rs")?;
-    let inner = inner.strip_suffix("/mod").unwrap_or(inner);
+    let inner = inner.trim_suffix("/mod");
     let depth = if ["lib", "main"].contains(&inner) { 0 } else { inner.split('/').count() };
     Some((inner.split('/').next()?, depth))
 }

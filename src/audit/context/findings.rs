@@ -27,7 +27,7 @@ impl Findings {
     pub fn finish(mut self) -> Report {
         if self.log_findings > MAX_LOG_FINDINGS {
             let last = self.report.log.iter().rfind(|last| last.at != FindingLocation::default());
-            let at = last.map(|last| FindingLocation { hand: None, seq: None, ..last.at.clone() }).unwrap_or_default();
+            let at = last.map_or_default(|last| FindingLocation { hand: None, seq: None, ..last.at.clone() });
             let what = format!(
                 "further differences from the log, which are not listed: {}",
                 self.log_findings - MAX_LOG_FINDINGS

@@ -1,7 +1,6 @@
 //! Reads numbered rows from the store, one page at a time.
 
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::pin::Pin;
 
 use tokio::sync::mpsc;
@@ -72,7 +71,7 @@ impl<'a, T> Rows<'a, T> {
 
     /// Starts prefetching one page ahead. The returned future does the reading, so it must be polled while the rows are
     /// in use.
-    pub fn read_ahead(&mut self) -> impl Future<Output = Infallible> + use<'a, T> {
+    pub fn read_ahead(&mut self) -> impl Future<Output = !> + use<'a, T> {
         let (sender, pages) = mpsc::channel(1);
         let source = std::mem::replace(&mut self.source, PageSource::Prefetched(pages));
         async move {

@@ -145,6 +145,7 @@ mod tests {
     }
 
     #[test]
+    #[expect(clippy::single_range_in_vec_init, reason = "a step lists ranges, and often only one")]
     fn change_is_reported_until_it_is_undone() {
         let script: [Step; 12] = [
             (0, &[1, 2], &[]),

@@ -140,7 +140,7 @@ async fn write_verified_copy(
 ) -> anyhow::Result<(BackupSummary, Option<Report>)> {
     check_output_name(out)?;
     // Do not create a missing folder, because it may be on a disk that is not mounted.
-    if let Some(folder) = out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
+    if let Some(folder) = out.parent().filter(|folder| !folder.is_empty()) {
         ensure!(folder.try_exists()?, "the folder {} does not exist; create it first", folder.display());
     }
 

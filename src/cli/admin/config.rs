@@ -73,7 +73,7 @@ impl FromArgMatches for Options {
 
 /// Renders one option as TOML: its help text as a comment, followed by its value.
 fn render_option(arg: &Arg, matches: &ArgMatches) -> Result<String, clap::Error> {
-    let help = arg.get_long_help().or_else(|| arg.get_help()).map(ToString::to_string).unwrap_or_default();
+    let help = arg.get_long_help().or_else(|| arg.get_help()).map_or_default(ToString::to_string);
     // `clap` strips the final full stop, so add it back.
     let mut text = wrap_as_comment(&format!("{help}."));
 
@@ -121,7 +121,7 @@ fn describe_source(arg: &Arg, source: Option<ValueSource>, differs_from_default:
     match source {
         Some(ValueSource::CommandLine) => format!("from --{}", arg.get_long().unwrap_or_default()),
         Some(ValueSource::EnvVariable) => {
-            format!("from {}", arg.get_env().map(|name| name.to_string_lossy()).unwrap_or_default())
+            format!("from {}", arg.get_env().map_or_default(|name| name.to_string_lossy()))
         }
         // The configuration file's values reach `clap` as defaults, which replace the built-in ones.
         Some(ValueSource::DefaultValue) if differs_from_default => "from the file".to_owned(),

@@ -115,7 +115,7 @@ fn read_key_set(path: &Path) -> anyhow::Result<Value> {
 /// Replaces a file atomically, because a running service may be reading it. The new file is world-readable, unless the
 /// umask prevents that.
 fn replace_atomically(path: &Path, text: &str) -> anyhow::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let folder = path.parent().filter(|folder| !folder.is_empty()).unwrap_or(Path::new("."));
     let mut file = tempfile::Builder::new().make_in(folder, |name| os::create_file(name, 0o644))?;
     file.write_all(text.as_bytes())?;
     os::sync_file(file.as_file())?;

@@ -32,7 +32,7 @@ pub(in crate::cli) fn names_database(options: &BTreeMap<String, Vec<String>>, da
 /// SQLite database, because `serve` does not start on that database without them.
 pub(in crate::cli) fn deck_key_files(database: &DatabaseUrl, named: &KeysConfig) -> KeysConfig {
     let mut keys = named.clone();
-    keys.key_file.retain(|path| !path.as_os_str().is_empty());
+    keys.key_file.retain(|path| !path.is_empty());
 
     if let (DatabaseUrl::Sqlite(path), []) = (database, &keys.key_file[..]) {
         let options = read_options(&path.with_file_name(CONFIG));

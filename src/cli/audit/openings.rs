@@ -48,7 +48,7 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
 
 /// Prints the openings on all pages. Returns the number of openings, and the IDs of the tables with damaged records.
 async fn print_openings(args: &OpeningsArgs, source: &HandSource) -> anyhow::Result<(usize, BTreeSet<String>)> {
-    let id = |id: Option<Uuid>| id.map(|id| id.to_string()).unwrap_or_default();
+    let id = |id: Option<Uuid>| id.map_or_default(|id| id.to_string());
     let request =
         pb::ListDeckOpeningsRequest { table_id: id(args.table), hand_id: id(args.hand), ..Default::default() };
     let mut count = 0;

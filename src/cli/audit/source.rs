@@ -141,5 +141,5 @@ impl HandSource {
 
 /// Returns the error reason of the gRPC status in `error`, or an empty string if there is none.
 pub(super) fn error_reason(error: &anyhow::Error) -> String {
-    error.downcast_ref().map(client::reason).unwrap_or_default()
+    error.downcast_ref().map_or_default(client::reason)
 }

@@ -35,7 +35,7 @@ fn organize_subcommand(parents: &str, command: clap::Command) -> clap::Command {
     let style = command.get_styles().get_header().to_owned();
     let examples = format!("{style}Examples:{style:#}\n  razz-dealer {}", examples.join("\n  razz-dealer "));
     let details = command.get_after_long_help().or(command.get_after_help());
-    let details = details.map(|text| format!("\n\n{text}")).unwrap_or_default();
+    let details = details.map_or_default(|text| format!("\n\n{text}"));
     command
         .after_help(format!("{examples}\n\n`razz-dealer {path}--help` explains all options in full."))
         .after_long_help(examples + &details)
@@ -50,8 +50,8 @@ pub(super) fn build_help_template(commands: &clap::Command) -> StyledStr {
     let entries = commands.get_subcommands().map(|command| {
         let name = command.get_name();
         let heading = HEADINGS.iter().find(|(first, _)| *first == name);
-        let heading = heading.map(|(_, heading)| format!("\n{style}{heading}:{style:#}\n")).unwrap_or_default();
-        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        let heading = heading.map_or_default(|(_, heading)| format!("\n{style}{heading}:{style:#}\n"));
+        let about = command.get_about().map_or_default(ToString::to_string);
         format!("{heading}  {literal}{name:width$}{literal:#}  {about}\n")
     });
 

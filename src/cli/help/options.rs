@@ -61,7 +61,7 @@ pub(super) fn group_by_heading(mut command: Command) -> Command {
 /// cannot hide variables in `-h` without also hiding them in `--help`.
 pub(in crate::cli) fn shorten_option_help(command: Command) -> Command {
     command.mut_subcommands(shorten_option_help).mut_args(|arg| {
-        let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
+        let help = arg.get_help().map_or_default(ToString::to_string);
         let first = help.split(". ").next().unwrap_or_default().to_owned();
         arg.help(first).long_help(help).hide_env(true)
     })

@@ -24,7 +24,7 @@ struct FilterArgs {
 
 impl FilterArgs {
     fn player_id(&self) -> String {
-        self.player.as_ref().map(ToString::to_string).unwrap_or_default()
+        self.player.as_ref().map_or_default(ToString::to_string)
     }
 
     /// Returns the currency to list, or `None` for all currencies.

@@ -182,7 +182,7 @@ fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<Config
         _ => None,
     };
 
-    let tls_errors = connections::tls_files(config).map(|files| files.check()).unwrap_or_default();
+    let tls_errors = connections::tls_files(config).map_or_default(|files| files.check());
     for error in config.tls.missing().map(anyhow::Error::msg).into_iter().chain(tls_errors) {
         errors.add_machine_error(error);
     }

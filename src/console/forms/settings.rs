@@ -283,10 +283,9 @@ fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
     let chips = |chips: i64| if chips == 0 { String::new() } else { chips.to_string() };
     let time = |time: Option<prost_types::Duration>| {
         let time = time.and_then(|time| std::time::Duration::try_from(time).ok());
-        time.map(|time| {
+        time.map_or_default(|time| {
             format!("{:.3}", time.as_secs_f64()).trim_end_matches('0').trim_end_matches('.').to_owned() + " s"
         })
-        .unwrap_or_default()
     };
     let tick = |is_on: bool| if is_on { "on" } else { "" }.to_owned();
 
@@ -303,7 +302,7 @@ fn to_form_values(settings: &pb::TableSettings) -> Vec<(&'static str, String)> {
         ("rake.none_on_third_street", tick(rake.none_on_third_street)),
         ("self_service", tick(settings.self_service)),
         ("private", tick(settings.guests.is_some())),
-        ("guests", settings.guests.as_ref().map(|guests| guests.player_ids.join(" ")).unwrap_or_default()),
+        ("guests", settings.guests.as_ref().map_or_default(|guests| guests.player_ids.join(" "))),
         ("min_buy_in", chips(settings.min_buy_in)),
         ("max_buy_in", chips(settings.max_buy_in)),
         ("sit_out_limit", time(settings.sit_out_limit)),

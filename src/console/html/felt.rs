@@ -186,7 +186,7 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
 
     let turn = hand.and_then(|hand| hand.turn.as_ref()).filter(|turn| turn.seat == seat.number);
     let must_cut = hand.is_some_and(|hand| hand.awaits_cut_of(seat.number));
-    let hand_status = hand.map(pb::Hand::status).unwrap_or_default();
+    let hand_status = hand.map_or_default(pb::Hand::status);
     let is_playing = hand_status == HandStatus::Playing;
     // The table's count includes chips that were added for the next hand.
     let stack = seat.dealt.filter(|_| is_playing).map_or(stack, |dealt| dealt.stack);

@@ -76,7 +76,7 @@ pub fn time(page: &PageContext, time: Option<prost_types::Timestamp>) -> Markup 
 }
 
 pub fn stakes(stakes: Option<pb::Stakes>) -> String {
-    stakes.map(|it| format!("{}/{}", number(it.small_bet), number(it.small_bet.saturating_mul(2)))).unwrap_or_default()
+    stakes.map_or_default(|it| format!("{}/{}", number(it.small_bet), number(it.small_bet.saturating_mul(2))))
 }
 
 /// Formats a table's stakes, and its current level if it is a tournament table.

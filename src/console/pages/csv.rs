@@ -99,7 +99,7 @@ fn hands_sheet(page: &PageContext) -> CsvBuilder<pb::HandSummary> {
 }
 
 fn append_field(line: &str, field: &str) -> String {
-    csv_line(&[line.strip_suffix("\r\n").unwrap_or(line), field])
+    csv_line(&[line.trim_suffix("\r\n"), field])
 }
 
 fn hands_request(page: &PageContext) -> PageResult<pb::ListHandsRequest> {
@@ -153,7 +153,7 @@ impl<R> CsvBuilder<R> {
         for row in rows {
             let line = csv_row(self.columns, &row, &page.console.time_zone, &self.names);
             self.text += &match &self.last_cell {
-                Some(cell) => append_field(&line, &cell(&row).map(|number| number.to_string()).unwrap_or_default()),
+                Some(cell) => append_field(&line, &cell(&row).map_or_default(|number| number.to_string())),
                 None => line,
             };
         }

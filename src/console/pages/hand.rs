@@ -169,7 +169,7 @@ fn render_pot(hand: &pb::Hand, pot: &pb::Pot, put_in: &[i64]) -> Markup {
             (format::name(&player.display_name, &player.player_id))
             @if player.status() == HandPlayerStatus::Folded { " " small { "folded" } }
         };
-        [who, amount(*chips), won.map(|won| amount(won.amount)).unwrap_or_default()]
+        [who, amount(*chips), won.map_or_default(|won| amount(won.amount))]
     });
 
     let rake = [html! { "Rake" }, html! {}, amount(pot.rake)];

@@ -122,7 +122,7 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
     let report = call!(page, reports.get_rake_report(request))?;
     let row = |day: &Date| report.rows.iter().find(|row| row.day == day.to_string()).cloned().unwrap_or_default();
     let bars: Vec<_> = days.iter().map(|day| (day.strftime("%b %-d").to_string(), row(day).rake)).collect();
-    let today = days.last().map(row).unwrap_or_default();
+    let today = days.last().map_or_default(row);
     let figures =
         [("Hands today", today.hand_count), ("Rake today", today.rake), ("Rake in 7 days", report.total_rake)];
     Ok(html! {

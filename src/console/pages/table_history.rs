@@ -29,7 +29,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
             html! {
                 @if !change.player_id.is_empty() { (links::player(context, &change.player_id, &change.currency)) }
             },
-            format::text(&change.actor.as_ref().map(actors::describe_actor).unwrap_or_default()),
+            format::text(&change.actor.as_ref().map_or_default(actors::describe_actor)),
             format::text(&records::format_change_details(change)),
             html! { @if change.chips != 0 { (widgets::amount(change.chips)) } },
         ]

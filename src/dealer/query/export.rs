@@ -265,8 +265,7 @@ impl Dealer {
         // Also read the previous record, whose hash is needed to verify this one.
         let read = self.state.store.table_records(table, Seq(tip.seq.0.saturating_sub(2)), 2).await?;
         let mut records = read.iter().map(|stored| &stored.record);
-        let before =
-            records.clone().find(|record| record.seq.next() == tip.seq).map(ChainedRecord::tip).unwrap_or_default();
+        let before = records.clone().find(|record| record.seq.next() == tip.seq).map_or_default(ChainedRecord::tip);
         let record = records.find(|record| record.tip() == tip && record.follows(&Stream::Table(table), before));
         let Some(record) = record else {
             return Err(DealerError::Corrupt(format!("table {table}: record {} is missing or changed", tip.seq.0)));

@@ -32,7 +32,7 @@ struct Reading {
 impl CachedPlayStatus {
     /// Returns the status that was last read. Use it for views and timers, but never to allow a command.
     pub fn last_read(&self) -> PlayStatus {
-        self.latest.lock().map(|reading| reading.status).unwrap_or_default()
+        self.latest.lock().map_or_default(|reading| reading.status)
     }
 
     /// Returns a receiver that is notified when play is stopped or resumed.

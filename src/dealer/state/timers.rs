@@ -191,7 +191,7 @@ impl Timers {
     /// Returns the period that this table's timer has spent waiting in the queue so far.
     pub fn queue_wait(&self, table: TableId) -> QueueWait {
         let queue = self.queue.lock();
-        queue.by_table.get(&table).map(|timer| queue.queue_wait(timer)).unwrap_or_default()
+        queue.by_table.get(&table).map_or_default(|timer| queue.queue_wait(timer))
     }
 
     /// Returns each table whose timer was set for a known state, with the cursor of that state.

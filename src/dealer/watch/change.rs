@@ -148,7 +148,7 @@ impl Change {
             show::hand_view(state, earlier.as_borrowed(), viewer).await?;
         }
 
-        let known = self.hand().map(|hand| show::known_cards(hand, viewer)).unwrap_or_default();
+        let known = self.hand().map_or_default(|hand| show::known_cards(hand, viewer));
         Ok(TableUpdate { table, events: self.events.list.clone(), known, place: self.to, message: OnceLock::new() })
     }
 

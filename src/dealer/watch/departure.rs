@@ -40,7 +40,7 @@ pub(super) async fn table_at_departure(
         Some(id) => Some(load_hand_at_departure(state, id, player, departure.origin.at).await?),
         None => None,
     };
-    at_departure.hand_tip = latest.as_ref().map(|hand| hand.as_borrowed().log.tip).unwrap_or_default();
+    at_departure.hand_tip = latest.as_ref().map_or_default(|hand| hand.as_borrowed().log.tip);
 
     if at_departure == present {
         return Ok(Some(Arc::clone(current)));

@@ -79,7 +79,7 @@ impl TableSettings {
     /// cash table.
     #[doc(hidden)]
     pub fn stops(&self) -> Stops {
-        self.tournament.as_deref().map(Tournament::stops).unwrap_or_default()
+        self.tournament.as_deref().map_or_default(Tournament::stops)
     }
 
     pub(crate) fn is_paused(&self) -> bool {

@@ -186,7 +186,6 @@ where
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
     use std::future::ready;
 
     use tonic::codegen::http::header::AUTHORIZATION;
@@ -214,8 +213,7 @@ mod tests {
         let token = key.issue(&caller, &rules, now).expect("a token");
 
         let callers = Arc::new(Callers::with_tokens(&path, rules, world).expect("keys"));
-        let service =
-            AccessLayer(callers).layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
+        let service = AccessLayer(callers).layer(service_fn(|_| ready(Ok::<_, !>(Response::new(Body::empty())))));
 
         let wasted = async |token: &str| {
             let peer = Peer::default();

@@ -43,7 +43,7 @@ impl Requester {
         let id = convert::parse_request_id(request_id);
         telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
         // Store the trace context only if it is valid.
-        let trace = convert::parse_traceparent(self.metadata.as_ref()).map(|span| span.to_string()).unwrap_or_default();
+        let trace = convert::parse_traceparent(self.metadata.as_ref()).map_or_default(|span| span.to_string());
         let (actor, caller) = match &self.caller.player {
             Some(player) => (format!("{PLAYER}{player}"), String::new()),
             None => (PLATFORM.to_owned(), self.caller.name.clone()),

@@ -134,10 +134,10 @@ fn build_finding(kind: pb::FindingType, text: String, at: &FindingLocation) -> p
     pb::Finding {
         r#type: kind.into(),
         text,
-        table_id: at.table.map(|table| table.to_string()).unwrap_or_default(),
-        hand_id: at.hand.map(|(hand, _)| hand.to_string()).unwrap_or_default(),
-        player_id: at.player.as_ref().map(|key| key.owner().to_string()).unwrap_or_default(),
-        currency: at.player.as_ref().map(|key| key.currency().as_str().to_owned()).unwrap_or_default(),
+        table_id: at.table.map_or_default(|table| table.to_string()),
+        hand_id: at.hand.map_or_default(|(hand, _)| hand.to_string()),
+        player_id: at.player.as_ref().map_or_default(|key| key.owner().to_string()),
+        currency: at.player.as_ref().map_or_default(|key| key.currency().as_str().to_owned()),
         seq: at.seq.map_or(0, |seq| i32::try_from(seq.0).unwrap_or(i32::MAX)),
         hand_number: at.hand.map_or(0, |(_, number)| saturating_count(number)),
     }

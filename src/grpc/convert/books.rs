@@ -96,7 +96,7 @@ pub fn statement_response(
 pub(crate) fn books_row(currency: &Currency, row: &BooksRow, counted: Coverage) -> pb::BooksRow {
     let [start_time, end_time] = row.period.bounds().map(|time| time.map(timestamp));
     pb::BooksRow {
-        day: row.day.map(|day| day.to_string()).unwrap_or_default(),
+        day: row.day.map_or_default(|day| day.to_string()),
         start_time,
         end_time,
         opening: Some(balances_to_proto(&row.opening)),

@@ -15,7 +15,7 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
         r#type: event_type(&event.what).into(),
         text: event.text(known),
         time: Some(timestamp(event.at)),
-        player_id: about.map(|(_, player)| player.to_string()).unwrap_or_default(),
+        player_id: about.map_or_default(|(_, player)| player.to_string()),
         display_name: display_name(event.name.as_ref()),
         seat: about.map_or(0, |(seat, _)| seat_number(*seat)),
         cards: event.cards(known).into_iter().map(card_text).collect(),

@@ -150,7 +150,7 @@ pub fn encode_export_token(filter: Option<&pb::HandFilter>, cursor: ExportCursor
     let mut bytes = [&filter_hash(filter)[..], &after.number.to_be_bytes(), &after.hand.0].concat();
     if partial.is_some() || skipped.is_some() {
         let (sent, length) = partial.map_or((0, 0), |partial| (partial.sent as u64, partial.length as u64));
-        let (first, count) = skipped.map(|skipped| (skipped.first, skipped.count)).unwrap_or_default();
+        let (first, count) = skipped.map_or_default(|skipped| (skipped.first, skipped.count));
         bytes.extend([sent, length, count].into_iter().flat_map(u64::to_be_bytes).chain(first.0));
     }
     encode_token('e', &bytes)
@@ -176,6 +176,6 @@ pub fn decode_export_token(filter: Option<&pb::HandFilter>, token: &str) -> Opti
 }
 
 fn filter_hash(filter: Option<&pb::HandFilter>) -> [u8; 16] {
-    let hash = Sha256::digest(filter.map(Message::encode_to_vec).unwrap_or_default());
+    let hash = Sha256::digest(filter.map_or_default(Message::encode_to_vec));
     std::array::from_fn(|index| hash[index])
 }

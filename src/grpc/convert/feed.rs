@@ -82,7 +82,7 @@ pub(super) fn table_change_to_proto(
         seq: saturating_i32(seq.0),
         r#type: change_type.into(),
         time: Some(timestamp(origin.at)),
-        player_id: occupant.map(|occupant| occupant.player.to_string()).unwrap_or_default(),
+        player_id: occupant.map_or_default(|occupant| occupant.player.to_string()),
         seat: seat.map_or(0, seat_number),
         chips: chips_to_i64(moved),
         request_id: origin.request_id.clone(),

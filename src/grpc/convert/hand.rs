@@ -40,7 +40,7 @@ pub fn hand_to_proto(answer: &HandResponse) -> pb::Hand {
         players: view.seats.iter().map(|seat| hand_player(answer, seat)).collect(),
         pots: pots_to_proto(view),
         total_pot: chips_to_i64(view.total_pot),
-        common_card: view.common.map(|card| card.to_string()).unwrap_or_default(),
+        common_card: view.common.map_or_default(|card| card.to_string()),
         result: view.result_in_words(),
         rake: chips_to_i64(view.awards.iter().map(|award| award.rake).sum()),
         stakes: Some(pb::stakes(&view.stakes)),
@@ -119,7 +119,7 @@ fn hand_player(answer: &HandResponse, seat: &SeatView) -> pb::HandPlayer {
         starting_stack: chips_to_i64(seat.brought),
         paid_in: chips_to_i64(seat.put_in),
         won: chips_to_i64(shares.filter(|share| share.0 == seat.seat).map(|share| share.1).sum()),
-        sealed_cards: sealed.map(|(_, text)| text.clone()).unwrap_or_default(),
+        sealed_cards: sealed.map_or_default(|(_, text)| text.clone()),
     }
 }
 
@@ -156,7 +156,7 @@ fn low_rank(seat: &SeatView, common: Option<Card>) -> i32 {
 fn pots_to_proto(view: &View) -> Vec<pb::Pot> {
     let pots = view.pots.iter().enumerate().map(|(index, pot)| {
         let award = view.awards.iter().find(|award| usize::from(award.pot) == index);
-        let shares = award.map(|award| &award.shares[..]).unwrap_or_default();
+        let shares = award.map_or_default(|award| &award.shares[..]);
         let winners = shares
             .iter()
             .map(|&(seat, amount)| pb::PotWinner { seat: seat_number(seat), amount: chips_to_i64(amount) });

@@ -52,11 +52,11 @@ pub fn hand_summary(listed: &ListedHand) -> pb::HandSummary {
         pb::HandSummaryPlayer {
             seat,
             player_id: result.player.to_string(),
-            display_name: player.map(|player| player.display_name.clone()).unwrap_or_default(),
+            display_name: player.map_or_default(|player| player.display_name.clone()),
             paid_in: chips_to_i64(result.put_in),
             won: chips_to_i64(result.won),
             rake: chips_to_i64(result.rake),
-            best_hand: shown.map(|player| player.best_hand.clone()).unwrap_or_default(),
+            best_hand: shown.map_or_default(|player| player.best_hand.clone()),
             low_rank: shown.map_or(0, |player| player.low_rank),
         }
     });

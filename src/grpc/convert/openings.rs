@@ -31,10 +31,7 @@ pub fn deck_openings_response(
 ) -> pb::ListDeckOpeningsResponse {
     pb::ListDeckOpeningsResponse {
         openings: page.openings.into_iter().map(deck_opening_to_proto).collect(),
-        next_page_token: page
-            .next
-            .map(|next| encode_token(token_prefix(request), &next.to_be_bytes()))
-            .unwrap_or_default(),
+        next_page_token: page.next.map_or_default(|next| encode_token(token_prefix(request), &next.to_be_bytes())),
         quiet_available: true,
         damaged_table_ids: page.damaged.iter().map(ToString::to_string).collect(),
     }
@@ -42,7 +39,7 @@ pub fn deck_openings_response(
 
 fn deck_opening_to_proto(opening: DeckOpening) -> pb::DeckOpening {
     pb::DeckOpening {
-        hand_id: opening.hand.map(|hand| hand.to_string()).unwrap_or_default(),
+        hand_id: opening.hand.map_or_default(|hand| hand.to_string()),
         table_id: opening.table.to_string(),
         hand_number: saturating_i32(opening.number),
         time: Some(timestamp(opening.origin.at)),
@@ -68,6 +65,6 @@ pub fn hand_records_response(page: RecordPage) -> pb::GetHandRecordsResponse {
     });
     pb::GetHandRecordsResponse {
         records: records.collect(),
-        next_page_token: page.next.map(|next| encode_token('r', &next.to_be_bytes())).unwrap_or_default(),
+        next_page_token: page.next.map_or_default(|next| encode_token('r', &next.to_be_bytes())),
     }
 }

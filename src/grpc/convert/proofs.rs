@@ -16,7 +16,7 @@ pub fn card_proofs_response(proofs: &CardProofs) -> pb::GetCardProofsResponse {
         hand_id: proofs.hand.to_string(),
         commitment: Some(build_deck_commitment(&proofs.bond, seed, proofs.public.positions.as_ref())),
         cards: proofs.cards.iter().map(|proof| card_proof_to_proto(proofs, proof)).collect(),
-        sealed_cards: proofs.sealed.as_ref().map(|(_, text)| text.clone()).unwrap_or_default(),
+        sealed_cards: proofs.sealed.as_ref().map_or_default(|(_, text)| text.clone()),
     }
 }
 

@@ -19,7 +19,7 @@ pub fn server_info(caller: &Caller, dealer: &Dealer) -> pb::GetServerInfoRespons
         version: env!("CARGO_PKG_VERSION").to_owned(),
         caller_name: caller.name.clone(),
         caller_roles: caller.roles.iter().map(|role| caller_role(*role).into()).collect(),
-        player_id: caller.player.as_ref().map(ToString::to_string).unwrap_or_default(),
+        player_id: caller.player.as_ref().map_or_default(ToString::to_string),
         expire_time: caller.expires.map(timestamp),
         play_stopped: dealer.is_play_stopped(),
         sandbox: dealer.is_sandbox(),
@@ -57,6 +57,6 @@ pub fn deck_keys_response(keys: &[DeckKey], after: Option<[u8; 16]>, size: u32) 
     let next = if page.len() < rest.len() { page.last() } else { None };
     pb::ListDeckKeysResponse {
         keys: listed.collect(),
-        next_page_token: next.map(|last| encode_token('k', &last.id)).unwrap_or_default(),
+        next_page_token: next.map_or_default(|last| encode_token('k', &last.id)),
     }
 }

@@ -60,7 +60,7 @@ pub fn records_response(
     pb::ListStaffRecordsResponse {
         records: records.into_iter().map(staff_record_to_proto).collect(),
         open_cases: open_cases_to_proto(open),
-        next_page_token: next.map(|next| encode_token('f', &next.to_be_bytes())).unwrap_or_default(),
+        next_page_token: next.map_or_default(|next| encode_token('f', &next.to_be_bytes())),
     }
 }
 

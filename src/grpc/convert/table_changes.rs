@@ -36,7 +36,7 @@ pub fn table_changes_response(table: TableId, page: &ChangePage, is_auditor: boo
     });
     pb::ListTableChangesResponse {
         changes: changes.collect(),
-        next_page_token: page.next.map(|seq| encode_token('c', &seq.0.to_be_bytes())).unwrap_or_default(),
+        next_page_token: page.next.map_or_default(|seq| encode_token('c', &seq.0.to_be_bytes())),
         damaged_records: page.damaged.iter().map(|seq| format!("record {}", seq.0)).collect(),
     }
 }

@@ -37,7 +37,7 @@ pub(super) const fn leave_reason(cause: LeaveCause) -> pb::LeaveReason {
 
 /// Returns the display name, or an empty string if the player has none.
 pub(super) fn display_name(name: Option<&PlayerName>) -> String {
-    name.map(|name| name.as_str().to_owned()).unwrap_or_default()
+    name.map_or_default(|name| name.as_str().to_owned())
 }
 
 pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
@@ -54,12 +54,12 @@ pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
         sitting_out: occupant.sitting_out,
         leaving: occupant.leaving,
         disconnected: occupant.disconnected,
-        card_key: occupant.card_key.as_ref().map(|key| key.bytes().to_vec()).unwrap_or_default(),
+        card_key: occupant.card_key.as_ref().map_or_default(|key| key.bytes().to_vec()),
         display_name: display_name(occupant.name.as_ref()),
         plays_on: occupant.plays_on,
         away: (occupant.sitting_out || occupant.leaving)
             .then(|| state.is_away(seat) || occupant.sitting_out && has_missed_turns(seat)),
-        cut_pledge: answer.pledges[seat].as_ref().map(|pledge| pledge.bytes().to_vec()).unwrap_or_default(),
+        cut_pledge: answer.pledges[seat].as_ref().map_or_default(|pledge| pledge.bytes().to_vec()),
     });
     let level = state.settings.tournament.as_ref().zip(answer.level);
 
@@ -140,13 +140,13 @@ pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Mi
         amount: record.transfer.gain(),
         balance: record.balance.units(),
         time: stored_at.is_in_range().then(|| timestamp(stored_at)),
-        table_id: kind.table().map(|(table, _)| table.to_string()).unwrap_or_default(),
+        table_id: kind.table().map_or_default(|(table, _)| table.to_string()),
         seat: kind.seat().map_or(0, seat_number),
         seized: record.is_seizure(),
         request_id: record.origin.request_id,
         currency: record.transfer.currency.to_string(),
         reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),
-        paid_player_id: record.transfer.payee.map(|player| player.to_string()).unwrap_or_default(),
+        paid_player_id: record.transfer.payee.map_or_default(|player| player.to_string()),
         actor: None,
     }
 }

@@ -16,7 +16,7 @@ use crate::engine::{HouseRules, TableSettings};
 use crate::pb::{self, Coded};
 
 pub fn parse_update(request: &pb::UpdateTableRequest) -> Result<SettingsUpdate, BadRequest> {
-    let paths = request.update_mask.as_ref().map(|mask| mask.paths.clone()).unwrap_or_default();
+    let paths = request.update_mask.as_ref().map_or_default(|mask| mask.paths.clone());
     if paths.is_empty() {
         return Err(invalid_field("update_mask", "at least one setting, such as \"rake\" or \"rules.max_raises\""));
     }

@@ -66,7 +66,6 @@ impl HttpBody for CatchPanicBody {
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
 
     use futures_util::stream::poll_fn;
     use http_body_util::{BodyExt, StreamBody};
@@ -79,7 +78,7 @@ mod tests {
         let service = CatchPanic(service_fn(|request: Request<Body>| async move {
             assert!(request.uri() == "/stream", "a planted panic");
             let frames = poll_fn(|_| -> Poll<Option<Result<Frame<Bytes>, Status>>> { panic!("a planted panic") });
-            Ok::<_, Infallible>(Response::new(Body::new(StreamBody::new(frames))))
+            Ok::<_, !>(Response::new(Body::new(StreamBody::new(frames))))
         }));
 
         for path in ["/unary", "/stream"] {

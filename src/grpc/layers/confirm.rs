@@ -4,7 +4,6 @@
 //! confirmed. If they cannot be, the caller gets `UNAVAILABLE` instead. The layer also ends the watch streams when the
 //! link to the database is interrupted, so that their clients resume at a dealer that is up to date.
 
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -56,13 +55,13 @@ pub(in crate::grpc) struct Confirm<S> {
 
 impl<S> Service<Request<Body>> for Confirm<S>
 where
-    S: Service<Request<Body>, Response = Response<Body>, Error = Infallible, Future: Send + 'static>,
+    S: Service<Request<Body>, Response = Response<Body>, Error = !, Future: Send + 'static>,
 {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<Result<Response<Body>, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<Result<Response<Body>, !>>;
 
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(context)
     }
 

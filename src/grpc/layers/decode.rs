@@ -3,7 +3,6 @@
 //! This layer is the innermost one. A body is therefore buffered, inflated and parsed only after its caller has been
 //! admitted, and the limits on size and time also apply to the bytes on the wire.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
@@ -46,10 +45,10 @@ pub(in crate::grpc) struct Decode(pub Routes);
 
 impl Service<Request<Body>> for Decode {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = Either<<Routes as Service<Request<Body>>>::Future, BoxFuture<Result<Response<Body>, Infallible>>>;
+    type Error = !;
+    type Future = Either<<Routes as Service<Request<Body>>>::Future, BoxFuture<Result<Response<Body>, !>>>;
 
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), !>> {
         Service::<Request<Body>>::poll_ready(&mut self.0, context)
     }
 
@@ -83,7 +82,7 @@ async fn decode_request(request: Request<Body>) -> Result<Request<Body>, Status>
         is_gzip: parse_encoding(head.headers.remove(ENCODING).as_ref())?,
         inflater: Inflater::default(),
         room: MAX_REQUEST_BYTES,
-        budget: head.extensions.get::<Peer>().map(|peer| Arc::clone(&peer.budget)).unwrap_or_default(),
+        budget: head.extensions.get::<Peer>().map_or_default(|peer| Arc::clone(&peer.budget)),
     };
 
     let body = if let Some(Format::Unary(_) | Format::Events) = format {

@@ -2,7 +2,6 @@
 //!
 //! The gate comes before authentication, because such a dealer does not know which tokens are revoked.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -97,14 +96,14 @@ pub(in crate::grpc) struct Gated<S> {
 
 impl<S, B> Service<Request<Body>> for Gated<S>
 where
-    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response<B>, Error = !, Future: Send> + Clone + Send + 'static,
     B: Default,
 {
     type Response = Response<B>;
-    type Error = Infallible;
-    type Future = Either<S::Future, BoxFuture<Result<Response<B>, Infallible>>>;
+    type Error = !;
+    type Future = Either<S::Future, BoxFuture<Result<Response<B>, !>>>;
 
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(context)
     }
 

@@ -1,7 +1,6 @@
 //! The innermost part of the server. It answers health checks from the beginning, and passes all other calls to the
 //! dealer's services, which exist only once the dealer has started. It ends their streams when the dealer is held.
 
-use std::convert::Infallible;
 use std::future::ready;
 use std::pin::Pin;
 use std::sync::{Arc, OnceLock};
@@ -26,7 +25,7 @@ use crate::grpc::{methods, status};
 const NOT_READY_HEADER: &str = "razz-not-ready-bin";
 
 /// Routes with their layers. Like all of tonic's services, they are always ready for a call.
-pub(in crate::grpc) type Services = BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>;
+pub(in crate::grpc) type Services = BoxCloneSyncService<Request<Body>, Response<Body>, !>;
 
 #[derive(Clone)]
 pub(in crate::grpc) struct LateServices(Arc<Shared>);
@@ -50,10 +49,10 @@ impl LateServices {
 
 impl Service<Request<Body>> for LateServices {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<Result<Response<Body>, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<Result<Response<Body>, !>>;
 
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 

@@ -1,7 +1,6 @@
 //! Answers `GET /healthz` and `GET /readyz`, for load balancers that only read an HTTP status. They report the same
 //! liveness and readiness as `grpc.health.v1`.
 
-use std::convert::Infallible;
 use std::task::{Context, Poll};
 
 use futures_util::FutureExt;
@@ -65,13 +64,13 @@ fn build_response(is_serving: bool, closed: Option<Closed>, has_body: bool) -> R
 
 impl<S> Service<Request<Body>> for Probes<S>
 where
-    S: Service<Request<Body>, Response = Response<Body>, Error = Infallible>,
+    S: Service<Request<Body>, Response = Response<Body>, Error = !>,
 {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = Either<S::Future, BoxFuture<Result<Response<Body>, Infallible>>>;
+    type Error = !;
+    type Future = Either<S::Future, BoxFuture<Result<Response<Body>, !>>>;
 
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(context)
     }
 

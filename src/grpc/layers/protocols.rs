@@ -3,7 +3,6 @@
 //! The check is needed because tonic ignores the content type. Browsers let a page from any origin post `text/plain`, a
 //! form or a body without a type, so such requests must never reach a service.
 
-use std::convert::Infallible;
 use std::future::ready;
 use std::task::{Context, Poll};
 
@@ -111,14 +110,14 @@ pub(in crate::grpc) struct ProtocolService<S> {
 
 impl<S> Service<Request<Body>> for ProtocolService<S>
 where
-    S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response<Body>, Error = !> + Clone + Send + 'static,
     S::Future: Send,
 {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = Either<S::Future, BoxFuture<Result<Response<Body>, Infallible>>>;
+    type Error = !;
+    type Future = Either<S::Future, BoxFuture<Result<Response<Body>, !>>>;
 
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(context)
     }
 

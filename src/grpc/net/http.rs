@@ -1,6 +1,5 @@
 //! Serves HTTP/2 and HTTP/1.1 connections, with settings that limit the resources one client can use.
 
-use std::convert::Infallible;
 use std::future::{pending, ready};
 use std::pin::pin;
 use std::sync::Arc;
@@ -58,14 +57,14 @@ const CHUNK_COST_BYTES: usize = 512;
 /// Serves HTTP connections. The service is boxed, so that the HTTP stack is not compiled again for each service type.
 pub(in crate::grpc) struct Transport {
     max_http2_header_bytes: u32,
-    service: BoxCloneSyncService<Request<Body>, Response<Body>, Infallible>,
+    service: BoxCloneSyncService<Request<Body>, Response<Body>, !>,
 }
 
 impl Transport {
     /// Creates a transport. `service` must count its responses in the peer's `Budget`, as `BudgetLayer` does.
     pub fn new<S>(service: S) -> Transport
     where
-        S: Service<Request<Body>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
+        S: Service<Request<Body>, Response = Response<Body>, Error = !> + Clone + Send + Sync + 'static,
         S::Future: Send,
     {
         Transport { max_http2_header_bytes: MAX_HEADER_BYTES, service: BoxCloneSyncService::new(service) }
@@ -96,7 +95,7 @@ impl Transport {
     }
 
     /// Runs a call, and reads any part of its request that the service has left unread.
-    fn run_call(&self, mut request: Request<Body>) -> impl Future<Output = Result<Response<Body>, Infallible>> + use<> {
+    fn run_call(&self, mut request: Request<Body>) -> impl Future<Output = Result<Response<Body>, !>> + use<> {
         let is_http1 = request.version() < Version::HTTP_2;
         let mut unread = drain::recover_if_unread(request.body_mut());
 

@@ -38,7 +38,7 @@ impl HistoryService for HistoryApi {
             };
             Ok(pb::ListHandsResponse {
                 hands: convert_in_chunks(&page.hands, summary).await,
-                next_page_token: page.next.map(convert::encode_hand_token).unwrap_or_default(),
+                next_page_token: page.next.map_or_default(convert::encode_hand_token),
                 damaged_hand_ids: damaged.iter().map(ToString::to_string).collect(),
             })
         })

@@ -117,7 +117,7 @@ impl TableService for TableApi {
             let (lobby, damaged) = self.0.lobby_page(filter, before, size, now).await?;
             Ok(pb::ListTablesResponse {
                 tables: convert_in_chunks(&lobby.tables, |table| convert::table_summary(table, now)).await,
-                next_page_token: lobby.next.map(convert::encode_lobby_token).unwrap_or_default(),
+                next_page_token: lobby.next.map_or_default(convert::encode_lobby_token),
                 damaged_table_ids: damaged.iter().map(ToString::to_string).collect(),
             })
         })

@@ -180,7 +180,7 @@ impl WalletService for WalletApi {
             .all()?;
         let (wallets, next) = self.0.wallets(&filter, after.as_ref(), size).await?;
         let wallets = convert_in_chunks(&wallets, convert::wallet_to_proto).await;
-        let next_page_token = tokens.issue(next.as_ref().map(convert::encode_wallet_token).unwrap_or_default());
+        let next_page_token = tokens.issue(next.as_ref().map_or_default(convert::encode_wallet_token));
         Ok(Response::new(pb::ListWalletsResponse { wallets, next_page_token }))
     }
 
@@ -230,7 +230,7 @@ impl WalletService for WalletApi {
             self.fill_in_actors(&mut payments, &page.payments).await?;
         }
 
-        let next_page_token = tokens.issue(page.next.as_ref().map(convert::encode_transfer_cursor).unwrap_or_default());
+        let next_page_token = tokens.issue(page.next.as_ref().map_or_default(convert::encode_transfer_cursor));
         Ok(Response::new(pb::ListPaymentsResponse { payments, next_page_token, damaged_records: page.damaged }))
     }
 

@@ -4,7 +4,6 @@
 //! - tonic would poll for the next message before it sends one. A client that stops reading could then leave the stream
 //!   in the middle of a read from the store, where it holds a permit and a connection.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
@@ -48,10 +47,10 @@ impl NamedService for WatchApi {
 
 impl Service<http::Request<Body>> for WatchApi {
     type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<Result<http::Response<Body>, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<Result<http::Response<Body>, !>>;
 
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 
@@ -191,7 +190,7 @@ fn encode_table_update(
         table: Some(convert::table_to_proto(&update.table, play_stopped)),
         events,
         resume_token: convert::encode_table_cursor(update.table.id, &update.place),
-        events_hand_id: hand.map(|id| id.to_string()).unwrap_or_default(),
+        events_hand_id: hand.map_or_default(|id| id.to_string()),
         events_hand_number: if hand.is_some() { i32::try_from(update.place.hands).unwrap_or(i32::MAX) } else { 0 },
     }
 }

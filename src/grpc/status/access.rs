@@ -39,7 +39,7 @@ pub(in crate::grpc) fn role_missing(needed: &[Role], message: String) -> Status 
 
 /// Returns the words that follow the missing role in a message, if the caller needs two roles at once.
 pub(in crate::grpc) fn describe_second_role(role: Option<Role>) -> String {
-    role.map(|role| format!(", together with the role {}", role.name())).unwrap_or_default()
+    role.map_or_default(|role| format!(", together with the role {}", role.name()))
 }
 
 /// Returns the status for a player who requests a hand that they did not play, or that does not exist.

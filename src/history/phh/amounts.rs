@@ -40,7 +40,7 @@ impl Decimal {
     /// Reads a number such as `25`, `0.250` or `2.5e1`. Removes the rounding error of a binary float, so
     /// `0.30000000000000004` is 0.3, and an emptied stack of `-2.220446049250313e-16` is 0.
     pub fn parse(text: &str) -> Option<Decimal> {
-        let written = Decimal::parse_unsigned(text.strip_prefix(['+', '-']).unwrap_or(text))?;
+        let written = Decimal::parse_unsigned(text.trim_prefix(['+', '-']))?;
         let amount = written.without_float_error().unwrap_or(written);
         (amount.digits == 0 || !text.starts_with('-')).then_some(amount)
     }

@@ -61,7 +61,7 @@ pub fn write_house_rules(hand: &Hand) -> String {
         "_odd_chip" odd_chip |value| quoted_name(ODD_CHIP, value);
     }
 
-    lines.join("\n") + "\n" + &rules.rake.map(|rake| write_rake(&rake, hand)).unwrap_or_default()
+    lines.join("\n") + "\n" + &rules.rake.map_or_default(|rake| write_rake(&rake, hand))
 }
 
 fn quoted_name<T: PartialEq>(words: &ValueNames<T>, value: &T) -> String {

@@ -151,7 +151,7 @@ impl Table<'_> {
         let player = hand.seats.iter().find(|view| view.seat == seat);
         let act = pb::ActRequest {
             hand_id: self.hand.hand_id.clone(),
-            player_id: player.map(|view| view.player.to_string()).unwrap_or_default(),
+            player_id: player.map_or_default(|view| view.player.to_string()),
             action: action.code(),
             expected_seq: self.hand.seq,
             request_id: self.next_request_id(),

@@ -10,7 +10,7 @@ pub(super) const FAMILY: TestFamily =
     TestFamily { cells: 120, count: count_permutations, outcomes: compute_test_results };
 
 fn count_permutations(counts: &mut [u64], block: &[Cards]) {
-    for cards in block.iter().flat_map(|cards| cards.chunks_exact(GROUP_SIZE)) {
+    for cards in block.iter().flat_map(|cards| cards.as_chunks::<GROUP_SIZE>().0) {
         counts[permutation_index(cards)] += 1;
     }
 }

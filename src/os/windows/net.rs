@@ -17,7 +17,7 @@ pub fn set_ack_timeout(_: &TcpStream, _: Duration) -> io::Result<()> {
     Err(ErrorKind::Unsupported.into())
 }
 
-pub struct LocalListener(std::convert::Infallible);
+pub struct LocalListener(!);
 
 impl LocalListener {
     pub fn bind(_name: &str) -> io::Result<LocalListener> {

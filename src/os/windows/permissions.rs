@@ -82,7 +82,7 @@ pub fn file_mode(file: &File) -> io::Result<u32> {
     let Some(acl) = find_acl(&descriptor)? else { return Ok(EXPOSED_MODE) };
 
     for entry in (0..acl.len()).filter_map(|index| acl.get_ace(index)) {
-        let account = entry.sid().map(ToString::to_string).unwrap_or_default();
+        let account = entry.sid().map_or_default(ToString::to_string);
         let is_trusted = account == user || TRUSTED_ACCOUNTS.contains(&account.as_str());
         if !is_trusted && entry.ace_type() != AceType::ACCESS_DENIED_ACE_TYPE {
             return Ok(EXPOSED_MODE);

@@ -240,6 +240,6 @@ async fn send_on_listener(
 /// the session's purpose in `pg_stat_activity`.
 async fn notify_or_ping(listener: &mut PgListener, message: Option<&str>) -> Result<(), sqlx::Error> {
     // Messages contain only letters and digits, so they need no escaping.
-    let notify = message.map(|message| format!("; NOTIFY {CHANNEL}, '{message}'")).unwrap_or_default();
+    let notify = message.map_or_default(|message| format!("; NOTIFY {CHANNEL}, '{message}'"));
     sqlx::raw_sql(AssertSqlSafe(format!("LISTEN {CHANNEL}{notify}"))).execute(listener).await.map(drop)
 }

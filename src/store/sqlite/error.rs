@@ -31,7 +31,7 @@ pub(super) fn to_store_error(error: sqlx::Error) -> StoreError {
         return StoreError::Unreachable(cause.to_owned());
     }
 
-    let message = error.as_database_error().map(sqlx::error::DatabaseError::message).unwrap_or_default();
+    let message = error.as_database_error().map_or_default(sqlx::error::DatabaseError::message);
     match (primary_code(&error), &error) {
         (Some(code::CONSTRAINT), _) => {
             let known = KNOWN_VIOLATIONS.into_iter().find(|(violation, _)| *violation == message);

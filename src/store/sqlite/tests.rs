@@ -1,5 +1,6 @@
 //! Tests that need access to the store's private connections.
 
+use std::assert_matches;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -112,7 +113,7 @@ async fn store_recovers_after_full_disk() {
     }
 
     let full = commit_action(&store, 2, LARGE_RECORD).await;
-    assert!(matches!(full, Err(StoreError::Unreachable(_))), "{full:?}");
+    assert_matches!(full, Err(StoreError::Unreachable(_)));
 
     // The store has reconnected, which removed the page limit.
     assert_eq!(record_count(&store).await, 1, "nothing was committed");

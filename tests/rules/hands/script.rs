@@ -74,7 +74,7 @@ impl Script {
     }
 
     fn run_once(&self, flip: Option<RuleOverride>) -> Result<ScriptRun, String> {
-        let value = flip.as_ref().map(|flip| flip.value.clone()).unwrap_or_default();
+        let value = flip.as_ref().map_or_default(|flip| flip.value.clone());
         let run = if value.is_empty() { String::new() } else { format!(" (under {value})") };
         let mut runner = Runner::new(flip);
 

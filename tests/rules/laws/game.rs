@@ -1,5 +1,6 @@
 //! Plays random hands at a table and compares every event with the reference.
 
+use std::assert_matches;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -123,7 +124,7 @@ impl Game {
         let number = self.table.next_number();
         let deck = random_tables::deck(SEED, self.index * 8 + number - 1);
         if let Err(refused) = self.table.ready_to_deal(number) {
-            assert!(matches!(refused, Rejection::TooFewStacks { .. }), "{refused}");
+            assert_matches!(refused, Rejection::TooFewStacks { .. }, "{refused}");
             return None;
         }
 

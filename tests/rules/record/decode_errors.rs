@@ -1,5 +1,7 @@
 //! Checks the errors for bytes that are not a valid record.
 
+use std::assert_matches;
+
 use prost::Message;
 use razz_dealer::internal::record::{FORMAT, HandRecord, RecordError, TableRecord, WalletRecord};
 use razz_dealer::pb::record as pb;
@@ -359,6 +361,6 @@ fn non_canonical_record_encoding_is_rejected() {
         for changed in [unknown_field, duplicate_field, out_of_order, longer_number] {
             assert_eq!(record.decode_same_kind(&changed), Err(RecordError::NotCanonical));
         }
-        assert!(matches!(record.decode_same_kind(&[FORMAT_TAG]), Err(RecordError::Malformed(_))));
+        assert_matches!(record.decode_same_kind(&[FORMAT_TAG]), Err(RecordError::Malformed(_)));
     }
 }

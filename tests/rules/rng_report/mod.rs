@@ -8,8 +8,6 @@ mod distributions;
 mod picture;
 mod statistics;
 
-use std::convert::Infallible;
-
 use razz_dealer::internal::lab::players::Dice;
 use razz_dealer::internal::lab::shuffles::{
     Cards, KOLMOGOROV_SMIRNOV_LIMIT, LIMIT, Report, cards, examine, numbered_seed,
@@ -24,7 +22,7 @@ const TESTS: u8 = 67;
 
 /// Runs the statistical tests on a shuffle that never returns an error.
 fn run_report(shuffles: u64, deal: impl Fn(u64) -> Cards + Sync) -> Report {
-    let Ok(report) = examine(shuffles, |hand| Ok::<_, Infallible>(deal(hand)), |_| ());
+    let Ok(report) = examine(shuffles, |hand| Ok::<_, !>(deal(hand)), |_| ());
     report
 }
 
@@ -71,7 +69,7 @@ fn report_shuffles_each_hand_exactly_once() {
     let counted = std::sync::atomic::AtomicU64::new(0);
     let deal = |hand: u64| {
         calls.lock().expect("whole")[usize::try_from(hand).expect("small")] += 1;
-        Ok::<_, Infallible>(unshuffled())
+        Ok::<_, !>(unshuffled())
     };
 
     let Ok(_) = examine(HANDS, deal, |hands| {

@@ -185,7 +185,7 @@ fn simulator_can_derive_the_turn_from_the_public_view() {
         let mut hand = Hand::default();
         for event in &events {
             hand.apply(event).expect("a real event");
-            let cards = hand.legal().seat.map(|seat| hand.open_cards(seat)).unwrap_or_default();
+            let cards = hand.legal().seat.map_or_default(|seat| hand.open_cards(seat));
             assert_eq!(Turn::from_view(&View::of(&hand, &Viewer::Public, None)), Turn::from_hand(&hand, cards));
         }
     }

@@ -1,6 +1,7 @@
 //! Tests concurrent reads and commands. Clients that poll a table must not delay its players, a pending command must
 //! not delay readers, and an overloaded table must not affect other tables.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -126,7 +127,7 @@ async fn action_on_an_earlier_hand_is_rejected(db: &TestDb) {
         let TableRequest::Act { player, action, .. } = first_legal_action(&open) else { unreachable!("it is an act") };
         let late = TableRequest::Act { hand, player, action, expected_seq: Some(1) };
         let refused = dealer.play(late).await.expect_err("it is over");
-        assert!(matches!(&refused, DealerError::Rejected { why, .. } if *why == expected), "{refused:?}");
+        assert_matches!(&refused, DealerError::Rejected { why, .. } if *why == expected);
     }
 
     // Settling a hand that is already settled is not an error.
@@ -185,8 +186,9 @@ async fn lobby_skips_damaged_table_and_lists_the_rest(db: &TestDb) {
     }
 
     let direct_read = reader.dealer.table(TableId([2; 16]), &Viewer::Public).await;
-    assert!(
-        matches!(direct_read, Err(DealerError::Store(StoreError::Corrupt(_)))),
+    assert_matches!(
+        direct_read,
+        Err(DealerError::Store(StoreError::Corrupt(_))),
         "it says what is wrong: {direct_read:?}"
     );
 }
@@ -195,7 +197,7 @@ async fn second_concurrent_reconciliation_is_rejected(db: &TestDb) {
     let dealer = TestDealer::with_table(db, settings(), 2).await;
     let first = dealer.dealer.begin_reconciliation().expect("nobody else does it");
     let second = dealer.dealer.begin_reconciliation().err();
-    assert!(matches!(second, Some(DealerError::Crowded { crowd: LimitKind::Reconciliations, .. })), "{second:?}");
+    assert_matches!(second, Some(DealerError::Crowded { crowd: LimitKind::Reconciliations, .. }));
     drop(first);
     drop(dealer.dealer.begin_reconciliation().expect("the first has ended"));
 }

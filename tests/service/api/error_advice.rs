@@ -57,7 +57,7 @@ async fn add_chips_error_says_how_many_chips_can_still_be_added() {
     // Each case has the amount to add, and the advice in the error. Without advice, the call succeeds.
     for (amount, advice) in [(230 - stack, "add at most 30"), (30, ""), (1, "nothing can be added now")] {
         let result = server.client.tables.add_chips(add_chips(seat, amount)).await;
-        let message = result.err().map(|refused| refused.message().to_owned()).unwrap_or_default();
+        let message = result.err().map_or_default(|refused| refused.message().to_owned());
         assert!(message.contains(advice) && message.is_empty() == advice.is_empty(), "{amount}: {message}");
     }
     server.stop().await;

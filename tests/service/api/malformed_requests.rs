@@ -249,7 +249,7 @@ async fn server_survives_bytes_that_are_not_http2() {
 
     let mut client = Client::connect(service.addr()).await.expect("it still listens");
     let list = client.tables.list_tables(pb::ListTablesRequest::default()).await.expect("it still answers");
-    assert!(list.get_ref().tables.is_empty());
+    assert_eq!(list.get_ref().tables, []);
 
     drop(client);
     service.shut_down().await.expect("stopped");

@@ -39,7 +39,7 @@ fn tournament_mut(settings: &mut pb::TableSettings) -> &mut pb::Tournament {
 }
 
 fn invalid_field_paths(refusal: &Status) -> Vec<String> {
-    let violations = refusal.get_details_bad_request().map(|details| details.field_violations).unwrap_or_default();
+    let violations = refusal.get_details_bad_request().map_or_default(|details| details.field_violations);
     violations.into_iter().map(|violation| violation.field).collect()
 }
 

@@ -11,7 +11,7 @@ use support::test_server::{TestServer, down_cards, seat};
 const VIEWERS: [Option<i32>; 5] = [None, Some(1), Some(2), Some(3), Some(4)];
 
 fn as_player(viewer: Option<i32>) -> String {
-    viewer.map(player).unwrap_or_default()
+    viewer.map_or_default(player)
 }
 
 /// A viewer, and the hand as it was shown to that viewer.

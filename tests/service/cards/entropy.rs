@@ -1,6 +1,7 @@
 //! Tests that the dealer does not deal, or fall back to another source, when the operating system provides no
 //! randomness.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, TableRequest};
@@ -28,7 +29,7 @@ async fn deal_fails_until_entropy_is_available() {
     let deal_context = context();
     let refused = dealer.play(TABLE, &deal_context, &deal, &Viewer::Public).await.expect_err("nothing to shuffle with");
 
-    assert!(matches!(refused, DealerError::NoEntropy), "{refused}");
+    assert_matches!(refused, DealerError::NoEntropy, "{refused}");
     let table = dealer.table(TABLE, &Viewer::Public).await.expect("a table");
     assert_eq!((table.tip, table.next_hand), (before, 1));
 

@@ -1,6 +1,7 @@
 //! Tests promise 3 for stored decks while their encryption keys are added, replaced and retired. If a key is missing,
 //! the error includes its ID, and a wrong card is never shown.
 
+use std::assert_matches;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
@@ -130,7 +131,7 @@ async fn rewrap(store: &dyn Store, byte: u8) {
         let new = SealedDeck { key_id: sealing_key(byte).id().to_vec(), sealed };
         if deck.key_id != new.key_id {
             let resealed = store.reseal_decks(&[ResealedDeck { hand, old: deck, new }]).await;
-            assert!(matches!(resealed, Ok(0 | 1)), "{resealed:?}");
+            assert_matches!(resealed, Ok(0 | 1));
         }
     }
 }

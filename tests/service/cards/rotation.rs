@@ -1,5 +1,6 @@
 //! Tests `keys rotate deck`. Whatever happens to a run, the key file must open every deck, and no key may be lost.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -226,7 +227,7 @@ async fn deck_rotation_can_be_killed_at_each_write(kind: &TestDb) {
                 if first.code.is_none() {
                     was_killed = true;
                     let second = finish(room.command(options));
-                    assert!(matches!(second.code, Some(0 | 1)), "{calls:?} {nth}: {}", second.err);
+                    assert_matches!(second.code, Some(0 | 1), "{calls:?} {nth}: {}", second.err);
                     room.assert_nothing_is_lost(&mut seen).await;
                 }
                 assert_eq!(ids(&room.key_file).len(), *keys, "{calls:?} {nth} {options:?}: {}", first.err);

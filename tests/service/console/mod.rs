@@ -6,6 +6,7 @@ mod home;
 mod slow_reports;
 mod start;
 
+use std::assert_matches;
 use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::process::Command;
@@ -84,7 +85,7 @@ impl Page {
                 return text;
             }
             let read = timeout(TIMEOUT.saturating_sub(since.elapsed()), self.socket.read_buf(&mut self.bytes)).await;
-            assert!(matches!(read, Ok(Ok(1..))), "{read:?} before {wanted:?} in {text}");
+            assert_matches!(read, Ok(Ok(1..)), "{read:?} before {wanted:?} in {text}");
         }
     }
 

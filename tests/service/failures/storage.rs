@@ -18,7 +18,7 @@ use tokio::task::block_in_place;
 const SQLITE_PAGE_BYTES: u64 = 4096;
 
 async fn wait_until(what: &str, serve: &ServeProcess, condition: impl Fn() -> bool) {
-    eventually(what, async || block_in_place(&condition).then_some(()).ok_or_else(|| serve.log())).await;
+    eventually(what, async || block_in_place(&condition).ok_or_else(|| serve.log())).await;
 }
 
 fn is_healthy(serve: &ServeProcess, options: &[&str]) -> bool {

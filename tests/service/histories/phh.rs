@@ -57,7 +57,7 @@ async fn sample_hands_are_unchanged_by_export_and_replay() {
 async fn recorded_hands_are_unchanged_by_export_and_replay() {
     let mut texts = Vec::new();
     let folders = std::env::var_os("RAZZ_RECORDED_HANDS").expect("RAZZ_RECORDED_HANDS is set");
-    for folder in std::env::split_paths(&folders).filter(|folder| !folder.as_os_str().is_empty()) {
+    for folder in std::env::split_paths(&folders).filter(|folder| !folder.is_empty()) {
         let files = std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
         let files = files.filter(|path| path.extension().is_some_and(|end| end == "phh"));
         texts.extend(files.map(|path| std::fs::read_to_string(path).expect("a file")));

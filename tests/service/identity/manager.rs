@@ -14,7 +14,7 @@ const CLOCK_FIELDS: &str = "time_to_act time_bank reconnect_time";
 const DENIED: &str = "NOT_ALLOWED";
 
 fn error_reason<T>(response: Result<T, Status>) -> String {
-    response.err().map(|status| reason(&status)).unwrap_or_default()
+    response.err().map_or_default(|status| reason(&status))
 }
 
 /// Returns settings with the given time to act, time bank and reconnect time, in that order.

@@ -218,7 +218,7 @@ async fn only_operator_can_withdraw_from_house_wallet() {
         let request_id = format!("{role:?}");
         let withdraw = pb::WithdrawRequest { player_id, amount: 10, request_id, ..Default::default() };
 
-        let refused = client.wallets.withdraw(withdraw).await.err().map(|status| reason(&status)).unwrap_or_default();
+        let refused = client.wallets.withdraw(withdraw).await.err().map_or_default(|status| reason(&status));
         assert_eq!(refused, expected, "{role:?} takes chips from {player}");
     }
     server.stop().await;

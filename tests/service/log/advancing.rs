@@ -1,6 +1,7 @@
 //! Tests how dealers advance the signed log on real databases: what they hash and sign, and when they refuse to
 //! (promise 5).
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::TableRequest;
@@ -118,7 +119,7 @@ async fn log_key_can_be_rotated_without_interrupting_signing(db: &TestDb) {
     let next = Signer::new(KEY.verifier().name(), &[8; 32]).expect("a key");
     let [old, both, new] = [&[&*KEY][..], &[&KEY, &next], &[&next]].map(|keys| log_with_keys(&dealer.store, keys));
     old.sign_first_checkpoint().await.expect("started");
-    assert!(matches!(new.sign_first_checkpoint().await, Err(LogError::OtherKey(_))));
+    assert_matches!(new.sign_first_checkpoint().await, Err(LogError::OtherKey(_)));
 
     // Each step lists the dealer's log, whether a deposit is made before it advances, and whether each key has then
     // signed all leaves.

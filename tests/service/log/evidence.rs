@@ -285,7 +285,7 @@ async fn spectator_delay_hides_evidence_only_from_non_participants() {
         [(&shown, "cat", "NOT_IN_HAND"), (&hidden, "cat", "HAND_NOT_FOUND"), (&hidden, "p1", "")]
     {
         let refused = get_evidence_when_logged(&mut server.client, &evidence_request(hand, name)).await.err();
-        assert_eq!(refused.map(|status| reason(&status)).unwrap_or_default(), expected, "{name}");
+        assert_eq!(refused.map_or_default(|status| reason(&status)), expected, "{name}");
     }
     server.stop().await;
 }

@@ -1,5 +1,7 @@
 //! Tests that a quiet deck opening is recorded, but is never revealed to the table's watchers.
 
+use std::assert_matches;
+
 use prost::Message;
 use razz_dealer::internal::dealer::{DealerError, TableCursor, TableWatch};
 use razz_dealer::internal::engine::{Settings, TableCommand, TableEvent, Viewer};
@@ -57,7 +59,7 @@ async fn quiet_deck_opening_is_hidden_from_table_watchers(db: &TestDb) {
     open_quietly(&test_dealer).await;
     open_quietly(&test_dealer).await;
     let records = test_dealer.table_records().await;
-    assert!(matches!(records.last().expect("a record").event, TableEvent::DeckOpened { quiet: true, .. }));
+    assert_matches!(records.last().expect("a record").event, TableEvent::DeckOpened { quiet: true, .. });
     for dealer in &dealers {
         assert_eq!(dealer.table().await.tip, before.table);
         assert_eq!(start_watching(dealer).await.1, before);
@@ -146,7 +148,7 @@ async fn public_deck_opening_cannot_reuse_a_quiet_openings_request_id() {
     }
     let public = dealer.dealer.open_deck(TABLE, 1, "board".into(), "collusion".into(), &context).await;
 
-    assert!(matches!(public, Err(DealerError::RequestIdReused)));
+    assert_matches!(public, Err(DealerError::RequestIdReused));
     assert_eq!(dealer.table_records().await.len(), before + 1);
 
     // Older dealers can read the record of a public opening, but must reject the record of a quiet opening.

@@ -172,7 +172,7 @@ async fn grpc_web_stream_tells_the_proxy_not_to_buffer() {
 
         let head = read_head(&mut socket).await;
         assert!(head.contains("x-accel-buffering: no") && head.contains("no-transform"), "{head}");
-        assert!(!socket.fill_buf().with_timeout("a message").await.expect("a message").is_empty());
+        assert_ne!(socket.fill_buf().with_timeout("a message").await.expect("a message"), b"");
     }
 }
 

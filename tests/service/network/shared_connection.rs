@@ -2,6 +2,7 @@
 //!
 //! These tests use a single thread, so that calls which start together also reach the dealer together.
 
+use std::assert_matches;
 use std::future::poll_fn;
 use std::time::Duration;
 
@@ -44,7 +45,7 @@ pub async fn connect(serve: &ServeProcess, window: u32) -> RawClient {
 
 async fn assert_serves_calls(raw: &mut RawClient) {
     let call = start_calls(raw, GET_TABLE, GRPC, &grpc_frame(&get_table(TABLE)), 1).await.remove(0);
-    assert!(matches!(read_response(call).with_timeout("the table").await, (1.., None)));
+    assert_matches!(read_response(call).with_timeout("the table").await, (1.., None));
 }
 
 async fn expect_accepted(call: Call) -> RecvStream {
@@ -166,7 +167,7 @@ async fn fifth_export_gets_goaway_and_none_is_rejected() {
     expect_goaway(&mut raw).await;
 
     for response in join_all(more.into_iter().map(read_response)).with_timeout("the exports").await {
-        assert!(matches!(response, (1_000.., None)), "{response:?}");
+        assert_matches!(response, (1_000.., None));
     }
     for stream in &mut unread {
         assert_eq!(read_status(stream).await.code(), tonic::Code::Ok);

@@ -79,7 +79,7 @@ async fn only_valid_client_certificates_are_accepted() {
     for cause in ["UnknownIssuer", "Expired", "no certificates"] {
         let parts = ["the TLS handshake failed", cause, r#""peer":"127.0.0.1""#];
         let is_logged = |log: &str| log.lines().any(|line| parts.iter().all(|part| line.contains(part)));
-        eventually(cause, async || is_logged(&serve.log()).then_some(()).ok_or_else(|| serve.log())).await;
+        eventually(cause, async || is_logged(&serve.log()).ok_or_else(|| serve.log())).await;
     }
 
     // Commands need a certificate too.

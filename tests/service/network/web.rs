@@ -37,7 +37,7 @@ fn browser_request(serve: &ServeProcess, method: &str, origin: &str, content_typ
     let mut response = Vec::new();
     let error = stream.read_to_end(&mut response).err().map(|error| error.kind());
     assert_ne!(error, Some(std::io::ErrorKind::WouldBlock), "the answer has no end");
-    String::from_utf8_lossy(&response).into_owned()
+    String::from_utf8_lossy_owned(response)
 }
 
 fn start_dealer(more: &[&str]) -> (tempfile::TempDir, ServeProcess) {

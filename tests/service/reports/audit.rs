@@ -1,6 +1,7 @@
 //! Tests that a full audit compares the reports with the records. `audit::reconcile::columns` covers each
 //! column of the report tables.
 
+use std::assert_matches;
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
 
@@ -94,7 +95,7 @@ async fn negative_cursor_is_a_finding_until_a_dealer_rebuilds_the_reports(db: &T
 
     db.tamper("UPDATE report_cursor SET size = -size").await;
     let findings = run_full_audit(&*store).await.records.findings;
-    assert!(matches!(&findings[..], [one] if one.to_string().contains("size` is negative")), "{findings:#?}");
+    assert_matches!(&findings[..], [one] if one.to_string().contains("size` is negative"), "{findings:#?}");
 
     let mut server = TestServer::with_store(store).await;
     assert_eq!(wait_for_reports(&mut server.client).await.total_rake, rake);

@@ -1,5 +1,7 @@
 //! Tests each finding and warning that an audit can have about the reports, and reports that change during an audit.
 
+use std::assert_matches;
+
 use prost::Message;
 use razz_dealer::internal::audit::Scope;
 use razz_dealer::internal::evidence::Leaf;
@@ -143,7 +145,7 @@ async fn reports_are_not_blamed_for_damaged_records() {
     }
 
     let verdict = audit_reports(&mut db, "UPDATE wallet_records SET bytes = hash WHERE player = 'cy'", "").await;
-    assert!(matches!(&verdict.warnings[..], [one] if one.contains("totals of transfers were not")), "{verdict:?}");
+    assert_matches!(&verdict.warnings[..], [one] if one.contains("totals of transfers were not"), "{verdict:?}");
     assert_eq!(verdict.findings, [""; 0]);
 }
 

@@ -78,7 +78,7 @@ async fn query_reflection(address: SocketAddr, query: MessageRequest) -> Option<
     let mut stream = client.server_reflection_info(tokio_stream::once(request)).await.ok()?.into_inner();
     let mut bytes = Vec::new();
     stream.message().with_timeout("a message").await.ok()??.message_response?.encode(&mut bytes);
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+    Some(String::from_utf8_lossy_owned(bytes))
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Tests that an audit replays the suspension cases, and reports what a player did while suspended.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since};
@@ -192,7 +193,7 @@ async fn audit_replays_the_cases(db: &TestDb) {
     ] {
         plant_staff_records(db, [open, planted].into_iter()).await;
         let (findings, _) = audit(&server).await;
-        assert!(matches!(&findings[..], [only] if only.contains(expected)), "{planted:?}: {findings:#?}");
+        assert_matches!(&findings[..], [only] if only.contains(expected), "{planted:?}: {findings:#?}");
     }
     server.stop().await;
 }

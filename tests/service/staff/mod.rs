@@ -34,7 +34,7 @@ pub fn restore(name: &str) -> pb::RestoreTokensRequest {
 
 /// Returns the error reason of a failed call, or an empty string if the call succeeded.
 pub fn error_reason<T>(result: Result<T, Status>) -> String {
-    result.err().map(|status| reason(&status)).unwrap_or_default()
+    result.err().map_or_default(|status| reason(&status))
 }
 
 /// Returns all staff records about `subject`, reading two per page.

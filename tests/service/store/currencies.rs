@@ -1,5 +1,7 @@
 //! Tests that the store keeps chips of different currencies apart.
 
+use std::assert_matches;
+
 use razz_dealer::internal::engine::{Currency, TableCommand};
 use razz_dealer::internal::ledger::{HOUSE, TransferKind, WalletKey};
 use razz_dealer::internal::replay::PlayedWallet;
@@ -83,7 +85,7 @@ pub(super) async fn transfer_across_currencies_is_rejected(store: SharedStore) {
             change.currency = currency(other);
 
             let error = assert_rejected(&*store, &model, Commit::Table(change)).await;
-            assert!(matches!(&error, StoreError::RejectedChange(why) if why.contains("currency")), "{error:?}");
+            assert_matches!(&error, StoreError::RejectedChange(why) if why.contains("currency"));
         }
     }
 }

@@ -31,7 +31,7 @@ impl ExpectedHand {
 /// Creates a table and seats the two players in `names`.
 async fn create_table(store: &dyn Store, number: u16, names: [&str; 2], from: Option<&mut Model>) -> Model {
     let mut model = Model::new(store, number).await;
-    model.wallets = from.map(|other| std::mem::take(&mut other.wallets)).unwrap_or_default();
+    model.wallets = from.map_or_default(|other| std::mem::take(&mut other.wallets));
     model.commit(store, model.create("create")).await.expect("created");
     for (seat, name) in (1..).zip(names) {
         seat_player(store, &mut model, seat, name).await;

@@ -1,5 +1,7 @@
 //! Tests that the store never creates or loses a chip (promise 2 in `docs/guarantees.md`).
 
+use std::assert_matches;
+
 use razz_dealer::internal::engine::{Chips, TableCommand};
 use razz_dealer::internal::store::{Commit, Store, StoreError, Total};
 use support::model::{Model, chips};
@@ -101,7 +103,7 @@ pub(super) async fn unbalanced_hand_results_are_rejected(store: SharedStore) {
 
     for (what, commit) in unbalanced {
         let error = assert_rejected(&*store, &model, commit).await;
-        assert!(matches!(error, StoreError::RejectedChange(_)), "{what}: {error:?}");
+        assert_matches!(error, StoreError::RejectedChange(_), "{what}: {error:?}");
         assert!(!error.to_string().contains("damaged"), "{what}: {error}");
     }
 
@@ -123,7 +125,7 @@ pub(super) async fn cash_out_to_another_players_wallet_is_rejected(store: Shared
 
     let error = assert_rejected(&*store, &model, Commit::Table(theft)).await;
 
-    assert!(matches!(error, StoreError::RejectedChange(_)), "{error:?}");
+    assert_matches!(error, StoreError::RejectedChange(_));
     let (_, thief) = store.wallet(&support::wallet_key("p3-of-1")).await.expect("a wallet");
     assert_eq!(thief.balance, 100);
 }

@@ -74,7 +74,7 @@ pub(super) async fn committed_records_can_be_read_back(store: SharedStore) {
     let played = PlayedHand::replay(hand.id, &stored.records).expect("one chain from the first record on");
     assert_eq!(played.hand.outcome(), model.table.hand().outcome());
     let proof = HandCards::of(hand.id, &stored.records).expect("cards").proof().expect("a proof");
-    assert!(!proof.cards.is_empty());
+    assert_ne!(proof.cards, []);
 
     assert_eq!(store.hand_id(model.id, 1).await, Ok(Some(hand.id)));
     for other in [0, 2, u64::MAX] {

@@ -1,7 +1,6 @@
 //! Tests the export of all three signals as `http/protobuf`.
 
 use std::collections::BTreeSet;
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
@@ -55,7 +54,7 @@ impl HttpCollector {
         (collector, address)
     }
 
-    async fn receive(self, request: Request<Incoming>) -> Result<Response<String>, Infallible> {
+    async fn receive(self, request: Request<Incoming>) -> Result<Response<String>, !> {
         let (head, body) = request.into_parts();
         assert!(head.method == "POST" && head.headers["content-type"] == "application/x-protobuf", "{head:?}");
         let body = body.collect().await.expect("a body").to_bytes();

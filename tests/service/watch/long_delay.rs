@@ -1,6 +1,7 @@
 //! Tests spectators who are far behind their table. They must see nothing too early (promise 3 in
 //! `docs/guarantees.md`), and their view must never move backwards.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -141,7 +142,7 @@ async fn resume_token_with_another_tables_hand_is_rejected() {
     let shown = watch.next().with_timeout("an update").await;
     drop(watch);
 
-    assert!(matches!(shown, Err(DealerError::PlaceUnknown)), "{shown:?}");
+    assert_matches!(shown, Err(DealerError::PlaceUnknown));
     test_dealer.close().await;
 }
 

@@ -14,6 +14,7 @@ mod spectator_prefix;
 mod spectators;
 mod streams;
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -184,11 +185,11 @@ async fn resuming_watch_from_unknown_position_is_rejected(db: &TestDb) {
     for wrong in [forked, ahead] {
         let mut watch = dealer.watch(&Viewer::Public, Some(wrong)).await;
         let refused = watch.next().with_timeout("an update").await.expect_err("a place that never was");
-        assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
+        assert_matches!(refused, DealerError::PlaceUnknown, "{refused}");
     }
 
     let unknown_table =
         dealer.dealer.watch_table(TableId([9; 16]), &Viewer::Public, Some(TableCursor::default())).await;
-    assert!(matches!(unknown_table.err(), Some(DealerError::TableUnknown(_))));
+    assert_matches!(unknown_table.err(), Some(DealerError::TableUnknown(_)));
     dealer.close().await;
 }

@@ -1,5 +1,6 @@
 //! Tests that a watcher who resumes from any earlier update receives exactly the events that followed it.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::{DealerError, TableUpdate};
@@ -85,7 +86,7 @@ async fn slow_watcher_gets_error_and_resumes_without_gaps() {
         }
     };
     let refused = refused.with_timeout("a refusal").await;
-    assert!(matches!(refused, DealerError::TooSlow), "{refused}");
+    assert_matches!(refused, DealerError::TooSlow, "{refused}");
 
     let mut resumed = dealer.watch(&Viewer::Public, Some(place)).await;
     let missed = drain_updates(&dealer, &mut resumed).await;

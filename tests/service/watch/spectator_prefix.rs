@@ -263,7 +263,7 @@ async fn future_timestamps_do_not_prolong_delays() {
     let seen = dealer.dealer.table(TABLE, &spectator).await.expect("the table");
     assert_eq!(seen.hand.expect("the delay has passed").tip, hand.tip);
     let update = timeout(Duration::from_secs(10), watch.next()).await.expect("in time").expect("an update");
-    assert!(!update.events.is_empty());
+    assert_ne!(update.events, []);
 
     let short = TableCommand::TakeSeat { seat: Some(seat(3)), player: player(3), chips: chips(1) };
     dealer.dealer.change_table(TABLE, short, &context()).await.expect("the window has passed");

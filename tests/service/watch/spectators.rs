@@ -1,6 +1,7 @@
 //! Tests that every call shows a table to spectators later than to its players, as set by `spectator_delay` (promise 3
 //! in `docs/guarantees.md`).
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -110,7 +111,7 @@ async fn action_is_rejected_if_response_is_requested_for_a_spectator(db: &TestDb
     let dealer = &test_dealer.dealer;
 
     let refused = dealer.play(TABLE, &context(), &act, &viewer(SPECTATOR)).await.expect_err("a spectator");
-    assert!(matches!(refused, DealerError::HandUnknown(_)), "{refused}");
+    assert_matches!(refused, DealerError::HandUnknown(_), "{refused}");
     assert_eq!(test_dealer.table().await.hand.expect("the hand").tip, hand.tip, "nothing has changed");
 
     dealer.play(TABLE, &context(), &act, &viewer(1)).await.expect("a player of the hand");
@@ -128,7 +129,7 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
 
     // Removing the delay during the second hand reveals neither of the first two.
     test_dealer.change(TableCommand::ChangeSettings(settings().into())).await.expect("no delay any more");
-    assert!(matches!(dealer.hand(hand.id, &spectator).await, Err(DealerError::HandUnknown(_))), "GetHand");
+    assert_matches!(dealer.hand(hand.id, &spectator).await, Err(DealerError::HandUnknown(_)), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none(), "GetTable");
     assert_eq!(
@@ -143,7 +144,7 @@ async fn hand_keeps_its_initial_spectator_delay(db: &TestDb) {
     let next = test_dealer.deal().await;
 
     // The next hand has no delay, but it must stay hidden because its stacks reveal the results of the earlier hands.
-    assert!(matches!(dealer.hand(next.id, &spectator).await, Err(DealerError::HandUnknown(_))), "GetHand");
+    assert_matches!(dealer.hand(next.id, &spectator).await, Err(DealerError::HandUnknown(_)), "GetHand");
     let table = dealer.table(TABLE, &spectator).await.expect("the table");
     assert!(table.hand.is_none() && [1, 2].iter().all(|&at| table.chips[seat(at)] == chips(STACK)), "{table:?}");
 

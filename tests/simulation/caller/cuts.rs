@@ -1,6 +1,7 @@
 //! Simulates the players' cutting programs (R46). Most cuts are valid, but some are wrong, late, duplicated or
 //! concurrent.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 
 use razz_dealer::internal::dealer::{DealerError, HandResponse, TableRequest};
@@ -55,7 +56,7 @@ impl Caller {
         let player = self.dice.pick(&self.players.iter().collect::<Vec<_>>()).expect("players").1.clone();
         let pledge = self.cuts.new_pledge();
         let result = self.execute(Step::Table(TableCommand::PledgeCut { player, pledge })).await;
-        assert!(matches!(result, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{result:?}");
+        assert_matches!(result, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. }));
     }
 
     fn cut_request(&mut self, hand: &HandResponse, seat: Seat, pledge: &Pledge) -> Step {

@@ -4,6 +4,7 @@
 pub mod cuts;
 mod data_loss;
 
+use std::assert_matches;
 use std::rc::Rc;
 
 use razz_dealer::internal::dealer::{DealerError, HandResponse, RequestContext, RequestId, TableRequest};
@@ -235,7 +236,7 @@ impl Caller {
             let play = TableCommand::SetSittingOut { player, sitting_out: false };
             let plays = self.execute(Step::Table(play)).await;
             // A player who was leaving, idle or eliminated may have lost their seat in the meantime.
-            assert!(matches!(plays, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{plays:?}");
+            assert_matches!(plays, Ok(_) | Err(DealerError::Rejected { why: Rejection::NotSeated, .. }));
         }
     }
 
@@ -252,7 +253,7 @@ impl Caller {
             2 | 3 => Step::Table(TableCommand::AddChips { player, chips: amount }),
             4 => Step::Table(TableCommand::LeaveSeat { player, after_hand: self.is_timed() }),
             5 => Step::Table(TableCommand::TakeSeat {
-                seat: Some(seat).filter(|_| self.dice.chance(50)),
+                seat: self.dice.chance(50).then_some(seat),
                 player,
                 chips: amount,
             }),

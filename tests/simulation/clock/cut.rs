@@ -1,6 +1,8 @@
 //! Tests that a hand waits no longer than `cut_time` for its cuts (R46), even if cutting programs, dealers or the clock
 //! fail.
 
+use std::assert_matches;
+
 use razz_dealer::internal::dealer::DealerError;
 use razz_dealer::internal::engine::{Cut, Rejection, TableSettings};
 
@@ -66,7 +68,7 @@ async fn cut_after_deadline_is_accepted_until_dealer_cuts_the_deck() {
     room.run_due_work().await;
     let late = room.cut(1, 2, 1).await;
 
-    assert!(matches!(late, Err(DealerError::Rejected { why: Rejection::CutTooLate { hand: 1 }, .. })), "{late:?}");
+    assert_matches!(late, Err(DealerError::Rejected { why: Rejection::CutTooLate { hand: 1 }, .. }));
     assert_eq!(room.hand_events(1), ["1 cuts", "deck cut"]);
 }
 
@@ -127,7 +129,7 @@ async fn second_dealer_takes_over_after_a_cut_without_polling() {
     room.kill_dealer(0);
     // The turn has ten seconds left.
     room.wait(10_000 + 2 * TAKEOVER_MS).await;
-    assert!(matches!(&room.hand_events(1)[events..], [one] if one.ends_with("restarted")), "{:?}", room.hand_events(1));
+    assert_matches!(&room.hand_events(1)[events..], [one] if one.ends_with("restarted"), "{:?}", room.hand_events(1));
 }
 
 /// The audit must also report no findings after the clock is set back.

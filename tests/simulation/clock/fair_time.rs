@@ -1,6 +1,7 @@
 //! Tests that the action clock is fair (R40): no caller can stop it, and no player is timed out because of a fault
 //! outside their control.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::{Dealer, DealerError, Decks, Limits};
@@ -73,7 +74,7 @@ async fn failure_to_store_action_restarts_clock() {
     };
     let (acted, ..) = tokio::join!(room.act(0, &seen, Action::BringIn), time_out, release);
 
-    assert!(matches!(acted, Err(DealerError::Store(StoreError::Busy))), "{acted:?}");
+    assert_matches!(acted, Err(DealerError::Store(StoreError::Busy)));
     room.wait(1_000).await;
     assert_eq!(room.hand_events(1), [format!("{first} restarted")]);
 
@@ -93,7 +94,7 @@ async fn small_backward_clock_jump_does_not_shorten_turn() {
     room.run_due_work().await;
 
     room.wait(TURN_MS - THINK_MS + JUMP_MS - 1).await;
-    assert!(room.hand_events(1).is_empty());
+    assert_eq!(room.hand_events(1), [""; 0]);
 
     room.wait(1).await;
     assert_eq!(room.hand_events(1), [format!("{first} timed out"), format!("{first} brings in")]);
@@ -144,7 +145,7 @@ async fn delayed_time_out_still_uses_time_bank() {
     };
     let (changed, ..) = tokio::join!(dealer.change_table(TABLE, sit_out, &context), time_out, release);
 
-    assert!(matches!(changed, Err(DealerError::Store(StoreError::Busy))), "it was not stored");
+    assert_matches!(changed, Err(DealerError::Store(StoreError::Busy)), "it was not stored");
     assert_eq!(room.hand_events(1)[..2], [format!("{first} used 10000"), format!("{first} timed out")]);
 }
 

@@ -341,7 +341,7 @@ async fn r40_no_turn_or_level_is_lost_to_lapses_among_crashes_stops_and_pauses()
     for seed in seeds() {
         let run = Box::pin(Run::play(seed, Platform::Failing)).await;
 
-        assert!(!run.lapses().is_empty());
+        assert_ne!(run.lapses(), []);
         covered.extend(run.check_records());
         run.check_tournament_clock().await;
         assert_eq!(run.room.store.reconcile(None).await.findings, []);

@@ -16,6 +16,8 @@ mod stopped;
 mod tournament;
 mod viewers;
 
+use std::assert_matches;
+
 use razz_dealer::internal::dealer::DealerError;
 use razz_dealer::internal::engine::{Action, Clock, TableCommand, TableEvent, TableSettings};
 use room::{
@@ -51,7 +53,7 @@ async fn player_times_out_exactly_at_deadline() {
     let [first, second, _] = turn_order(&room).await;
 
     room.wait(TURN_MS - 1).await;
-    assert!(room.hand_events(1).is_empty());
+    assert_eq!(room.hand_events(1), [""; 0]);
 
     room.wait(1).await;
     let mut expected = vec![format!("{first} timed out"), format!("{first} brings in")];
@@ -91,7 +93,7 @@ async fn late_action_is_rejected_only_after_time_out_is_recorded() {
     room.wait(TURN_MS).await;
     let late = room.act(1, &seen, Action::Complete).await;
     // Record 1 is the deal, and record 2 the time-out.
-    assert!(matches!(late, Err(DealerError::HandChanged { latest: 2, .. })), "{late:?}");
+    assert_matches!(late, Err(DealerError::HandChanged { latest: 2, .. }));
 
     // An action is accepted after the deadline, as long as no dealer has timed the player out.
     let seen = room.hand().await;
@@ -201,7 +203,7 @@ async fn database_outage_restarts_clock_without_using_time_bank() {
     // The outage lasts beyond the end of the turn and of the time bank.
     room.store.data().is_down = true;
     let refused = room.act(0, &seen, Action::BringIn).await;
-    assert!(matches!(refused, Err(DealerError::Store(_))), "{refused:?}");
+    assert_matches!(refused, Err(DealerError::Store(_)));
     room.wait(70_000).await;
     room.store.data().is_down = false;
     room.wait(2_000).await;
@@ -267,7 +269,7 @@ async fn disconnect_adds_reconnect_time_to_current_turn() {
     // Report the disconnect to the second dealer. Both dealers must take it into account.
     room.dealer(1).change_table(room::TABLE, connect(false), &context).await.expect("changed");
     room.wait(10_000).await;
-    assert!(room.hand_events(1).is_empty());
+    assert_eq!(room.hand_events(1), [""; 0]);
     // The 20 seconds that have passed equal the reconnect time, so the normal time to act is left.
     assert_eq!(room.hand().await.clock.expect("a clock").left.as_secs(), TURN_SECS);
 
@@ -289,7 +291,7 @@ async fn player_sits_out_after_two_consecutive_missed_turns() {
 
     room.wait(TURN_MS).await;
     room.play_until_turn_of(first).await;
-    assert!(room.automatic_events().is_empty());
+    assert_eq!(room.automatic_events(), []);
 
     room.wait(TURN_MS).await;
     let seat = razz_dealer::internal::engine::Seat::new(first).expect("a seat");
@@ -321,7 +323,7 @@ async fn player_who_sits_out_mid_hand_can_still_act() {
 
     room.change(TableCommand::SetSittingOut { player: player(first), sitting_out: true }).await;
     room.wait(TURN_MS - 1_000).await;
-    assert!(room.hand_events(1).is_empty());
+    assert_eq!(room.hand_events(1), [""; 0]);
 
     room.check_or_call().await;
     assert_eq!(room.hand_events(1), [format!("{first} brings in")]);

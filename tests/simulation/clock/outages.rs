@@ -1,5 +1,6 @@
 //! Tests of outages in which the player calls another dealer than the one with the turn's timer (R40).
 
+use std::assert_matches;
 use std::time::Duration;
 
 use razz_dealer::internal::dealer::DealerError;
@@ -17,7 +18,7 @@ async fn fail_timely_action(room: &mut Room) {
     let seen = room.hand().await;
     room.store.data().rejects_commits = true;
     let error = room.act(1, &seen, Action::BringIn).await.expect_err("no commit works");
-    assert!(matches!(error, DealerError::Store(StoreError::Unreachable(_))), "{error:?}");
+    assert_matches!(error, DealerError::Store(StoreError::Unreachable(_)));
     room.wait(OUTAGE_MS).await;
     room.store.data().rejects_commits = false;
 }
@@ -97,7 +98,7 @@ async fn r40_players_who_retry_at_another_dealer_are_not_timed_out() {
         for action in [Action::BringIn, Action::Call] {
             room.wait(TURN_MS - OUTAGE_MS - 1).await;
             let error = room.act(cut_off, &seen, action).await.expect_err("this dealer has no database");
-            assert!(matches!(error, DealerError::Store(StoreError::Unreachable(_))), "{error:?}");
+            assert_matches!(error, DealerError::Store(StoreError::Unreachable(_)));
             room.wait(OUTAGE_MS).await;
             seen = room.act(other, &seen, action).await.expect("in time");
         }

@@ -1,5 +1,6 @@
 //! Tests of tournament tables with manually controlled time (R42 to R45).
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::{DealerError, RequestContext, TableRequest, TableResponse};
@@ -109,7 +110,7 @@ async fn r43_no_hand_is_dealt_during_break() {
         let resumes = Micros(room.store.data().clock + 1_000);
         let refused = room.dealer(0).play(room.table, &context, &TableRequest::Deal { hand: 2 }, &Viewer::Public).await;
         let paused = Rejection::TournamentPaused { until: resumes };
-        assert!(matches!(refused, Err(DealerError::Rejected { why, .. }) if why == paused), "{refused:?}");
+        assert_matches!(refused, Err(DealerError::Rejected { why, .. }) if why == paused);
 
         room.wait(1).await;
         assert_eq!(latest_hand_and_ante(&room).await, Some((2, 3)));
@@ -180,7 +181,7 @@ async fn r44_immediate_rebuy_or_deal_cannot_prevent_elimination() {
     let context = room.context();
     let rebuy = TableCommand::AddChips { player: player(2), chips: chips(1) };
     let refused = room.dealer(0).change_table(room.table, rebuy, &context).await;
-    assert!(matches!(refused, Err(DealerError::Rejected { why: Rejection::NotSeated, .. })), "{refused:?}");
+    assert_matches!(refused, Err(DealerError::Rejected { why: Rejection::NotSeated, .. }));
 
     assert_eq!(room.deal().await.view.number, 2);
     assert_eq!(room.automatic_events(), expected_eliminations());

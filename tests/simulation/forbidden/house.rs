@@ -274,7 +274,7 @@ impl House {
 
     fn chain_transfer(&self, origin: &Origin, transfer: Transfer) -> NewTransfer {
         let key = transfer.wallet();
-        let (tip, balance) = self.store.data().wallets.get(&key).map(|row| (row.tip, row.balance)).unwrap_or_default();
+        let (tip, balance) = self.store.data().wallets.get(&key).map_or_default(|row| (row.tip, row.balance));
         let wallet = WalletRecord { origin: origin.clone(), balance: chips(balance + transfer.gain()), transfer };
         let record = ChainedRecord::next(&Stream::Wallet(key), tip, wallet.encode());
         NewTransfer { previous: tip.hash, record, transfer: wallet.transfer, request: request_key(origin) }

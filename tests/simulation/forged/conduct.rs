@@ -1,6 +1,7 @@
 //! Tests of forged records whose chips add up, but that name the wrong actor, are too early, or break a rule of their
 //! table.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::engine::{Event, Micros, Stops, TableEvent, TableSettings};
@@ -218,7 +219,7 @@ impl Forgery {
     /// difference.
     pub(super) async fn describe_mismatch(&self, stream: &Stream, finding: &str, verdict: &str) -> Option<String> {
         let verified = self.verify(stream);
-        let verified = verified.map(|(word, warnings)| [vec![word], warnings].concat().join(" ")).unwrap_or_default();
+        let verified = verified.map_or_default(|(word, warnings)| [vec![word], warnings].concat().join(" "));
         let report = self.reconcile().await;
         let warning = report.warnings.first().map(|warning| format!("{} (a warning)", warning.text));
         let found = report.records.findings.first().map(ToString::to_string).or(warning).unwrap_or_default();
@@ -286,5 +287,5 @@ async fn audit_warns_about_cumulative_backward_clock_drift() {
 
     assert_eq!(forgery.verify(first_hand), Some(("PROVED", vec!["time runs backwards"])));
     let warnings = forgery.reconcile().await.warnings;
-    assert!(matches!(&warnings[..], [one] if one.text.contains("record 3: its time is 1.200 s")), "{warnings:?}");
+    assert_matches!(&warnings[..], [one] if one.text.contains("record 3: its time is 1.200 s"), "{warnings:?}");
 }

@@ -4,6 +4,7 @@
 
 mod stops;
 
+use std::assert_matches;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -253,7 +254,7 @@ impl StaffSimulation {
             let deal = TableRequest::Deal { hand: dealt[0] + 1 };
             let refused =
                 self.call(async |dealer| dealer.play(TOURNAMENT[0], &context, &deal, &Viewer::Public).await).await;
-            assert!(matches!(refused, Err(DealerError::Rejected { .. })), "{refused:?}");
+            assert_matches!(refused, Err(DealerError::Rejected { .. }));
             assert_eq!((hands(), self.clock().stops), (dealt, stops), "a pause stops the deals and the clock");
 
             self.change_pause(Resume).await;

@@ -1,5 +1,7 @@
 //! Tests what each kind of viewer can read in unary calls, with and without a spectator delay (promise 3).
 
+use std::assert_matches;
+
 use razz_dealer::internal::dealer::{Dealer, DealerError};
 use razz_dealer::internal::engine::{Micros, TableCommand, Viewer};
 use support::test_dealer::{chips, context, player, seat, viewer};
@@ -101,7 +103,7 @@ async fn hand_is_hidden_until_the_last_microsecond_of_the_delay() {
     room.store.data().clock = release;
     let after = room.dealer(0).hand(hand.id, &viewer(SPECTATOR)).await;
 
-    assert!(matches!(before, Err(DealerError::HandUnknown(_))), "{before:?}");
+    assert_matches!(before, Err(DealerError::HandUnknown(_)));
     let after = after.expect("the hand");
     assert_eq!((after.tip, after.clock), (hand.tip, hand.clock));
 }

@@ -1,6 +1,8 @@
 //! Tests who receives which event, and when: each kind of viewer, for each way to join, with and without a spectator
 //! delay (promise 3).
 
+use std::assert_matches;
+
 use razz_dealer::internal::engine::{Action, TableCommand};
 use razz_dealer::internal::history::GameEventKind;
 use support::test_dealer::{context, player, viewer};
@@ -149,7 +151,7 @@ async fn check_streams(delay: Delay, kinds: &[Kind]) {
 
     for (case, recorder) in streams {
         let end = recorder.end.try_recv().ok();
-        assert!(matches!((case.subject, &end), (Table, None) | (Hand(_), Some((_, Ok(()))))), "{end:?}: {case:?}");
+        assert_matches!((case.subject, &end), (Table, None) | (Hand(_), Some((_, Ok(())))), "{end:?}: {case:?}");
 
         let messages: Vec<_> = recorder.messages.try_iter().collect();
         case.assert_steps(&game, &messages);

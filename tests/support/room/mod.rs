@@ -116,7 +116,7 @@ impl Plan {
         let size = TABLE_SIZES[random.random_range(0..TABLE_SIZES.len())].min(self.players - self.pairs.len());
         let small_bet = SMALL_BETS[random.random_range(0..SMALL_BETS.len())];
 
-        let mut seated = pair.map_or_else(Vec::new, |pair| vec![2 * pair, 2 * pair + 1]);
+        let mut seated = pair.map_or_default(|pair| vec![2 * pair, 2 * pair + 1]);
         while seated.len() < size {
             let number = random.random_range(0..self.players);
             let meets_partner = number / 2 < self.pairs.len() && seated.contains(&(number ^ 1));

@@ -77,7 +77,7 @@ impl ClosedBooksCheck {
         findings: &mut Findings,
         replayed: Option<&ReplayedBooks>,
     ) -> ClosedBooks {
-        let mut books = inputs.earlier.map(|earlier| earlier.closed_books.clone()).unwrap_or_default();
+        let mut books = inputs.earlier.map_or_default(|earlier| earlier.closed_books.clone());
         books.additions.merge(&self.logged_additions);
 
         let mut additions = self.unlogged_additions;

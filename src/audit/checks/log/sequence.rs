@@ -199,7 +199,7 @@ impl LeafSequence {
     ) -> Result<(), StoreError> {
         if let Some(ChainLink { number, .. }) = self.pending_link {
             let step = if matches!(self.series, LeafSeries::Hands(_)) { "hand" } else { "record" };
-            let at = self.series.table().map(FindingLocation::table).unwrap_or_default();
+            let at = self.series.table().map_or_default(FindingLocation::table);
             findings.add_log_finding(at, format!("{step} {number} is missing, or has changed since an earlier check"));
         }
 

@@ -124,7 +124,7 @@ pub fn check_staff_record_versions(
 ) -> BTreeMap<u64, Vec<StaffRecordVersion>> {
     let Some(StaffHistory { versions: stored, .. }) = staff else { return BTreeMap::new() };
 
-    let mut seen = inputs.earlier.map(|earlier| earlier.staff.clone()).unwrap_or_default();
+    let mut seen = inputs.earlier.map_or_default(|earlier| earlier.staff.clone());
     let mut previous = 0;
     for number in seen.keys().chain(stored.keys()).copied().collect::<BTreeSet<u64>>() {
         let gap = match number - previous {

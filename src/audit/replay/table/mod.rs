@@ -72,7 +72,7 @@ pub async fn check_table(job: &mut ReplayJob<'_>, id: TableId, row: Option<&Stor
     let prefetch = readers.hands.read_ahead();
     tokio::select! {
         biased;
-        never = prefetch => match never {},
+        never = prefetch => never,
         hash = replay_table(job, replay, &mut readers) => hash,
     }
 }
@@ -211,7 +211,7 @@ fn add_table_to_totals(job: &mut ReplayJob<'_>, row: Option<&StoredTable>) {
     job.unreported.streams = row.map_or(0, |row| row.hands).saturating_add(1);
     if let Some(row) = row {
         let record = TableRecord::decode(&row.record.bytes).ok();
-        let currency = record.map(|record| record.state.settings.currency).unwrap_or_default();
+        let currency = record.map_or_default(|record| record.state.settings.currency);
         job.findings.add_chips(currency.as_str(), row.bank.into());
     }
 }

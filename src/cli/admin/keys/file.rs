@@ -29,7 +29,7 @@ pub(super) trait Key: Clone {
 
 impl Key for SealingKey {
     fn load(path: &Path) -> anyhow::Result<Vec<SealingKey>> {
-        Ok(keyfile::load(path)?.map(|keys| keys.keys().cloned().collect()).unwrap_or_default())
+        Ok(keyfile::load(path)?.map_or_default(|keys| keys.keys().cloned().collect()))
     }
 
     fn to_line(&self) -> Zeroizing<String> {

@@ -114,7 +114,7 @@ async fn write_files(
 
         let request = pb::GetEvidenceRequest {
             hand_id: id.clone(),
-            as_player: viewer.as_ref().map(ToString::to_string).unwrap_or_default(),
+            as_player: viewer.as_ref().map_or_default(ToString::to_string),
             open_deck: opening.clone().map(with_new_request_id).transpose()?,
         };
         let response = timeout(FETCH_TIMEOUT, sign_or_wait_for_evidence(args, source, &request)).await;

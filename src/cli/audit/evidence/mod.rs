@@ -177,7 +177,7 @@ async fn write_evidence(
 ) -> anyhow::Result<()> {
     let request = pb::GetEvidenceRequest {
         hand_id: hand.to_string(),
-        as_player: args.as_player.as_ref().map(ToString::to_string).unwrap_or_default(),
+        as_player: args.as_player.as_ref().map_or_default(ToString::to_string),
         open_deck: args.opening.build_open_deck_options(source).await?,
     };
     let response = sign_or_wait_for_evidence(args, source, &request).await?;

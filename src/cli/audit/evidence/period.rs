@@ -18,11 +18,11 @@ pub(super) async fn select_hands(
     let [start_time, end_time] = period.bounds();
     let filter = pb::HandFilter {
         // The dealer gives a player's view only of the hands that they were dealt into.
-        player_id: args.player.as_ref().or(args.as_player.as_ref()).map(ToString::to_string).unwrap_or_default(),
-        table_id: args.table.map(|table| table.to_string()).unwrap_or_default(),
+        player_id: args.player.as_ref().or(args.as_player.as_ref()).map_or_default(ToString::to_string),
+        table_id: args.table.map_or_default(|table| table.to_string()),
         start_time,
         end_time,
-        currency: args.currency.as_ref().map(ToString::to_string).unwrap_or_default(),
+        currency: args.currency.as_ref().map_or_default(ToString::to_string),
         all_currencies: args.currency.is_none(),
     };
     let request = pb::ListHandsRequest { filter: Some(filter), page_size: PAGE_SIZE, ..Default::default() };

@@ -204,7 +204,7 @@ async fn export(args: &ExportArgs, source: &HandSource, request: pb::ExportHands
 }
 
 fn build_request(args: &ExportArgs) -> anyhow::Result<pb::ExportHandsRequest> {
-    let text = |id: Option<&dyn ToString>| id.map(ToString::to_string).unwrap_or_default();
+    let text = |id: Option<&dyn ToString>| id.map_or_default(ToString::to_string);
     let [start_time, end_time] = args.period()?.map(|time| time.map(pb::timestamp));
 
     let filter = pb::HandFilter {

@@ -142,7 +142,7 @@ impl BooksFile {
         let currency = if currency.is_default() { "the default currency" } else { currency.as_str() };
         advise(&format!("{name} has the books {period}, in {currency} only"));
         if rows.iter().all(|row| row.opening.total() == 0 && row.movements.deposits == 0) {
-            let others = others.map(|names| format!(". The room uses {names}")).unwrap_or_default();
+            let others = others.map_or_default(|names| format!(". The room uses {names}"));
             warn(&format!("{currency} had no chips in the period: check --currency{others}"));
         }
         if unreadable > 0 {

@@ -201,7 +201,7 @@ impl CheckOutcome {
     }
 
     fn format_finding(&self, finding: &pb::Finding) -> String {
-        let id = self.ids.get(&finding.text).map(|id| format!(" [id {id}]")).unwrap_or_default();
+        let id = self.ids.get(&finding.text).map_or_default(|id| format!(" [id {id}]"));
         format!("{}{id}", escape_for_terminal(&finding.text))
     }
 
@@ -216,8 +216,7 @@ impl CheckOutcome {
             has_acknowledged: !self.acknowledged.is_empty(),
             is_command: true,
         };
-        let not_rechecked =
-            self.earlier.as_ref().map(|earlier| earlier.describe_skipped_checks(has_keys)).unwrap_or_default();
+        let not_rechecked = self.earlier.as_ref().map_or_default(|earlier| earlier.describe_skipped_checks(has_keys));
         let forks = checkpoints.count_uncompared_forks(&self.summary);
         let forks = applicable_lines([(forks > 0, format!("{} from fork alarms", pluralise(forks, "checkpoint")))]);
         // A policy or a trigger can depend on other data, so its effect can change although its definition does not.

@@ -17,7 +17,7 @@ pub(super) async fn check_via_service(
     checkpoints: &Checkpoints,
 ) -> anyhow::Result<u8> {
     let request = pb::ReconcileRequest {
-        table_id: args.table.map(|table| table.to_string()).unwrap_or_default(),
+        table_id: args.table.map_or_default(|table| table.to_string()),
         check_decks: args.decks.is_enabled(),
         ..checkpoints.build_request()
     };

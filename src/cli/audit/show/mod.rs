@@ -70,6 +70,6 @@ async fn fetch_tournament_settings(
 }
 
 async fn fetch_history(args: &ShowArgs, source: &HandSource) -> anyhow::Result<pb::GetHandHistoryResponse> {
-    let as_player = args.as_player.as_ref().map(ToString::to_string).unwrap_or_default();
+    let as_player = args.as_player.as_ref().map_or_default(ToString::to_string);
     source.call(pb::GetHandHistoryRequest { hand_id: args.hand.to_string(), as_player }).await
 }

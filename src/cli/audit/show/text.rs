@@ -137,7 +137,7 @@ impl HandRenderer<'_> {
         let stakes = hand.stakes.unwrap_or_default();
         let (small, big) = (stakes.small_bet, stakes.small_bet * 2);
         self.write_line(&format!("Hand {} of table {}", hand.hand_number, hand.table_id));
-        let began = hand.start_time.map(|time| time.to_string()).unwrap_or_default();
+        let began = hand.start_time.map_or_default(|time| time.to_string());
         let ante = stakes.ante.unwrap_or_default();
         self.write_line(&format!("Razz {small}/{big}, ante {ante}, bring-in {}. {began}", stakes.bring_in));
         match (hand.currency.as_str(), hand.tournament_level) {
@@ -162,7 +162,7 @@ impl HandRenderer<'_> {
             // Skip this event unless it says who started the hand, because the header already shows everything else.
             Type::HandStarted if event.actor.is_none() => return,
             Type::StreetDealt => {
-                let words = Street::of_code(event.street).map(Street::words).unwrap_or_default();
+                let words = Street::of_code(event.street).map_or_default(Street::words);
                 let line = format!("{} (pot {})", words.to_uppercase(), self.pot);
                 self.write_blank_line();
                 return self.write_line(&line);
@@ -193,7 +193,7 @@ impl HandRenderer<'_> {
             _ => event.text.clone(),
         };
         let seconds = event.time.map_or(0, |time| time.seconds - self.began);
-        let by = actors::describe_event_actors(event).map(|actors| format!("  [by {actors}]")).unwrap_or_default();
+        let by = actors::describe_event_actors(event).map_or_default(|actors| format!("  [by {actors}]"));
         self.write_line(&format!("  {:>3}:{:02}  {text}{by}", seconds / 60, seconds % 60));
     }
 
@@ -235,7 +235,7 @@ impl HandRenderer<'_> {
         for player in &self.hand.players {
             let seat = player.seat;
             let name = pad(&name(player), width);
-            let cards = self.cards.get(&seat).map(|cards| format_card_groups(cards)).unwrap_or_default();
+            let cards = self.cards.get(&seat).map_or_default(|cards| format_card_groups(cards));
             let folded = if self.folded.contains(&seat) { "folded" } else { "" };
             self.write_line(&format!("  Seat {seat}: {name}  {cards:<23} {folded}"));
         }

@@ -30,7 +30,7 @@ pub(super) fn describe_actions(checked: &CheckedHand) -> Vec<String> {
                 | GameEventKind::Acted { .. }
                 | GameEventKind::HandSettled(_)
                 | GameEventKind::HandVoided(_) => {
-                    let who = event.about.map(|(seat, player)| format!("Seat {seat} ({player}) ")).unwrap_or_default();
+                    let who = event.about.map_or_default(|(seat, player)| format!("Seat {seat} ({player}) "));
                     let by = describe_actor(&actor_to_proto(&requester.take().unwrap_or(Attribution::Dealer)));
                     format!("    {}  {who}{deed}  [by {by}]", rfc3339(event.at))
                 }

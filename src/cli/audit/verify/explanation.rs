@@ -77,8 +77,7 @@ fn player_name(dealt: &DealtIn) -> String {
 /// Returns the line about the hand's currency and tournament level, or `None` for the default currency.
 fn describe_currency(hand: &Hand) -> Option<String> {
     let opening = hand.opening();
-    let level =
-        opening.level.map(|level| format!(", at level {level} of a tournament, counting breaks")).unwrap_or_default();
+    let level = opening.level.map_or_default(|level| format!(", at level {level} of a tournament, counting breaks"));
     let currency = Some(&opening.currency).filter(|currency| !currency.is_default())?;
     Some(format!("It was played in the currency {}{level}.", currency.as_str()))
 }
@@ -140,7 +139,7 @@ fn describe_payments(hand: &Hand) -> Vec<String> {
         ));
     }
 
-    let name = |seat| hand.opening().dealt_in.iter().find(|it| it.seat == seat).map(player_name).unwrap_or_default();
+    let name = |seat| hand.opening().dealt_in.iter().find(|it| it.seat == seat).map_or_default(player_name);
     lines.extend(Pots::from(hand).describe(name));
     lines
 }
@@ -160,7 +159,7 @@ fn describe_hand_header(checked: &CheckedHand) -> [String; 5] {
         || hand.opening().level.is_some() && *rules == rules.preset.tournament_rules();
 
     let began_at = Timestamp::from_second(checked.records[0].origin.at.0.div_euclid(1_000_000));
-    let dealt_at = began_at.map(|at| format!(", dealt at {at}")).unwrap_or_default();
+    let dealt_at = began_at.map_or_default(|at| format!(", dealt at {at}"));
     let claim = if checked.warnings.is_empty() { "Every" } else { "Apart from the warnings, every" };
     let LogPosition { origin, index, size, table, .. } = logged;
 

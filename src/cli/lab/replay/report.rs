@@ -125,7 +125,7 @@ impl Report {
         if self.is_json {
             self.buffer += &text::escape_json(&outcome.json(file, hand.as_deref()).to_string());
         } else {
-            let hand = hand.map(|hand| format!("hand {hand}: ")).unwrap_or_default();
+            let hand = hand.map_or_default(|hand| format!("hand {hand}: "));
             self.buffer += &text::escape_for_terminal(&format!("{file}: {hand}{}", elide_middle(&outcome.text())));
         }
         self.buffer.push('\n');

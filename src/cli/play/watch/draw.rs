@@ -86,7 +86,7 @@ fn draw_title(table: &pb::Table) -> Line {
 }
 
 fn draw_pots(hand: &pb::Hand) -> Line {
-    let street = Street::of_code(hand.street).map(|street| format!(", {}", street.words())).unwrap_or_default();
+    let street = Street::of_code(hand.street).map_or_default(|street| format!(", {}", street.words()));
     let line = Line::new(Style::Plain, &format!("Hand {}{street}, pot ", hand.hand_number));
     let line = line.add(Style::Bold, &hand.total_pot.to_string());
     let parts = (0..).zip(&hand.pots).map(|(number, pot)| match number {
@@ -150,7 +150,7 @@ fn draw_clock(turn: &pb::Turn, age: Duration) -> Option<Line> {
     // Treat a negative duration as zero.
     let time = |given: prost_types::Duration| Duration::try_from(given).unwrap_or_default();
     let left = time(turn.time_left?).saturating_sub(age);
-    let bank = turn.time_bank.map(time).unwrap_or_default();
+    let bank = turn.time_bank.map_or_default(time);
     // Round up, so that the last fraction of a second shows as 1, not 0.
     let seconds = |time: Duration| time.as_millis().div_ceil(1000);
     let before_bank = left.saturating_sub(bank);

@@ -153,7 +153,7 @@ struct PrintedStatus {
 
 /// Returns a line for each change from `printed` and for each event, and brings `printed` up to date.
 fn describe_update(update: &pb::WatchTableResponse, printed: &mut PrintedStatus) -> String {
-    let facts = update.table.as_ref().map(descriptions::describe_table).unwrap_or_default();
+    let facts = update.table.as_ref().map_or_default(descriptions::describe_table);
     let new_facts = facts.iter().filter(|fact| !printed.facts.contains(*fact));
     let mut status_lines: Vec<String> = new_facts.map(|fact| format!("{}\n", escape_for_terminal(fact))).collect();
     printed.facts = facts;

@@ -82,7 +82,7 @@ fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>)
     };
 
     let name = fit_to_column(&row.name, name_width(width));
-    let bet = row.player.filter(|player| player.bet > 0).map(|player| player.bet.to_string()).unwrap_or_default();
+    let bet = row.player.filter(|player| player.bet > 0).map_or_default(|player| player.bet.to_string());
     let mark = if is_turn { '>' } else { ' ' };
     let cards = row.player.map(|player| draw_cards(player, folded));
 
@@ -90,10 +90,10 @@ fn draw_row(row: &Row<'_>, is_turn: bool, width: usize, hand: Option<&pb::Hand>)
     let line = if width < NARROW_WIDTH {
         let line = Line::new(style, &format!("{mark}{} {name} ", row.number));
         let cards = cards.unwrap_or_default().pad(CARDS_WIDTH);
-        let chips = row.seat.map(|seat| abbreviate_chips(seat.chips)).unwrap_or_default();
+        let chips = row.seat.map_or_default(|seat| abbreviate_chips(seat.chips));
         line.join(cards).add(style, &format!("{chips:>6} {bet:>5}  "))
     } else {
-        let chips = row.seat.map(|seat| seat.chips.to_string()).unwrap_or_default();
+        let chips = row.seat.map_or_default(|seat| seat.chips.to_string());
         let line = Line::new(style, &format!("{mark} {:<4} {name} {chips:>7} {bet:>5}  ", row.number));
         match cards {
             Some(cards) => line.join(cards).add(Style::Plain, "  "),

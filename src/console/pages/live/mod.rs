@@ -81,7 +81,7 @@ struct SentState {
 impl SentState {
     /// Updates the seats' last actions from `events`, which must belong to the table's current hand.
     async fn track_actions(&mut self, page: &PageContext, table: &pb::Table, events: &[pb::GameEvent]) {
-        let hand_id = table.hand.as_ref().map(|hand| hand.hand_id.clone()).unwrap_or_default();
+        let hand_id = table.hand.as_ref().map_or_default(|hand| hand.hand_id.clone());
         let before = self.hand_id.replace(hand_id);
         if before != self.hand_id {
             self.actions = LastActions::default();

@@ -77,7 +77,7 @@ fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
 
 pub fn render_outcome(table: &pb::Table, hand: Option<&pb::Hand>) -> Markup {
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
-    hand.map(|hand| outcome::render(hand, shows_id)).unwrap_or_default()
+    hand.map_or_default(|hand| outcome::render(hand, shows_id))
 }
 
 pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions, funds: &Funds) -> Markup {

@@ -4,7 +4,6 @@
 mod request;
 mod response;
 
-use std::convert::Infallible;
 use std::mem;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -68,16 +67,16 @@ impl<S> BudgetService<S> {
 
 impl<S, B> Service<Request<Body>> for BudgetService<S>
 where
-    S: Service<Request<Body>, Response = Response<B>, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response<B>, Error = !> + Clone + Send + 'static,
     S::Future: Send + 'static,
     B: HttpBody<Data = Bytes> + Send + 'static,
     B::Error: Into<StdError>,
 {
     type Response = Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<Result<Response<Body>, Infallible>>;
+    type Error = !;
+    type Future = BoxFuture<Result<Response<Body>, !>>;
 
-    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), !>> {
         self.inner.poll_ready(cx)
     }
 
@@ -110,9 +109,9 @@ fn respond<S, B>(
     peer: Peer,
     kind: Kind,
     limit_check: Result<Option<CallGuard>, LimitExceeded>,
-) -> impl Future<Output = Result<Response<Body>, Infallible>>
+) -> impl Future<Output = Result<Response<Body>, !>>
 where
-    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
+    S: Service<Request<Body>, Response = Response<B>, Error = !, Future: Send + 'static>,
     B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
 {
     let Peer { budget, closing, ticket, .. } = peer;
@@ -162,7 +161,7 @@ fn read_and_run<S, B>(
     call_guard: Option<&CallGuard>,
 ) -> impl Future<Output = Result<(Response<Body>, Permit, Reservation), Status>>
 where
-    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
+    S: Service<Request<Body>, Response = Response<B>, Error = !, Future: Send + 'static>,
     B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
 {
     // A reflection call may keep its request stream open, so `REQUEST_TIMEOUT` does not apply. The size limit applies
@@ -199,7 +198,7 @@ where
 /// cancels their SQL statements.
 async fn run_call<B>(
     kind: Kind,
-    call: impl Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
+    call: impl Future<Output = Result<Response<B>, !>> + Send + 'static,
 ) -> Result<Response<Body>, Status>
 where
     B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
@@ -225,7 +224,7 @@ async fn run_large_read<S, B>(
     call_guard: Option<&CallGuard>,
 ) -> Result<(Response<Body>, Reservation), Status>
 where
-    S: Service<Request<Body>, Response = Response<B>, Error = Infallible, Future: Send + 'static>,
+    S: Service<Request<Body>, Response = Response<B>, Error = !, Future: Send + 'static>,
     B: HttpBody<Data = Bytes, Error: Into<StdError>> + Send + 'static,
 {
     let mut reserved = Reservation::default();

@@ -1,6 +1,5 @@
 //! Charges a response to its connection's budget until the client has read it.
 
-use std::convert::Infallible;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -29,7 +28,7 @@ pub(super) struct ResponseBody {
     pub reserved: Reservation,
     /// Set while a large message is unread, and resolves when it has been read. Until then, the stream does not produce
     /// its next message.
-    pub unread: Option<oneshot::Receiver<Infallible>>,
+    pub unread: Option<oneshot::Receiver<!>>,
     /// Set only for endless streams. Resolves to the stream's final status when the connection begins to close.
     pub end: Option<BoxFuture<Status>>,
     /// Count the call against the limits of its caller and of the connections.

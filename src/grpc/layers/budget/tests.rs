@@ -28,11 +28,11 @@ async fn cancelled_call_counts_against_read_rate_limit() {
     let peer = Peer::default();
 
     // `now_or_never` drops a call that has not finished, which cancels it.
-    let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, Infallible>>()));
+    let silent = BudgetLayer::default().layer(service_fn(|_| pending::<Result<Response<Body>, !>>()));
     assert!(silent.oneshot(empty_request("/any", &peer)).now_or_never().is_none());
     assert!(peer.budget.take_wasted_bytes() > 0);
 
-    let quick = BudgetLayer::default().layer(service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty())))));
+    let quick = BudgetLayer::default().layer(service_fn(|_| ready(Ok::<_, !>(Response::new(Body::empty())))));
     assert!(quick.oneshot(empty_request("/any", &peer)).now_or_never().is_some());
     assert_eq!(peer.budget.take_wasted_bytes(), 0);
 }
@@ -45,7 +45,7 @@ async fn concurrent_list_calls_are_limited_per_caller() {
     let (begun, mut lists) = tokio::sync::mpsc::unbounded_channel();
     let slow = service_fn(move |_| {
         begun.send(()).expect("the test listens");
-        pending::<Result<Response<Body>, Infallible>>()
+        pending::<Result<Response<Body>, !>>()
     });
     let service = BudgetLayer(Some(callers)).layer(slow);
 
@@ -68,7 +68,7 @@ async fn concurrent_list_calls_are_limited_per_caller() {
 async fn finished_list_call_releases_its_permit() {
     let all = Allowance { rate: 0, calls: 1_000, streams: 0 };
     let callers = Arc::new(CallerLimits::new(Allowances { player: all, platform: all, lists: 1 }));
-    let list = service_fn(|_| ready(Ok::<_, Infallible>(Response::new(Body::empty()))));
+    let list = service_fn(|_| ready(Ok::<_, !>(Response::new(Body::empty()))));
     let service = BudgetLayer(Some(Arc::clone(&callers))).layer(list);
 
     let _unread = service.oneshot(empty_request(LIST, &Peer::default())).await.expect("a response");
@@ -105,7 +105,7 @@ impl SharedConnection {
         let (sender, mut begun) = tokio::sync::mpsc::unbounded_channel();
         let endless = service_fn(move |_| {
             _ = sender.send(());
-            pending::<Result<Response<Body>, Infallible>>()
+            pending::<Result<Response<Body>, !>>()
         });
         tokio::spawn(self.layer.layer(endless).oneshot(request));
 

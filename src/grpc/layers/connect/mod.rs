@@ -8,7 +8,6 @@ pub(in crate::grpc) mod read_json;
 mod request;
 mod response;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
@@ -116,7 +115,7 @@ pub(in crate::grpc) fn frame_header(flags: u8, length: usize) -> [u8; MESSAGE_HE
 pub(super) async fn handle_connect_request(
     mut request: Request<Body>,
     format: Format,
-    grpc: impl FnOnce(Request<Body>) -> BoxFuture<Result<Response<Body>, Infallible>>,
+    grpc: impl FnOnce(Request<Body>) -> BoxFuture<Result<Response<Body>, !>>,
 ) -> Response<Body> {
     request.extensions_mut().insert(RpcSystem::Connect);
     require_complete_body(&mut request);
@@ -159,7 +158,7 @@ pub(super) async fn handle_connect_request(
 }
 
 fn find_budget(request: &Request<Body>) -> Arc<Budget> {
-    request.extensions().get::<Peer>().map(|peer| Arc::clone(&peer.budget)).unwrap_or_default()
+    request.extensions().get::<Peer>().map_or_default(|peer| Arc::clone(&peer.budget))
 }
 
 fn build_failed_call_response(error: &Status, format: Format, budget: &Arc<Budget>) -> Response<Body> {

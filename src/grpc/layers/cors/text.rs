@@ -37,7 +37,7 @@ impl Mode {
     /// Returns the mode of a media type, or `None` if it is not gRPC-Web.
     fn from_media_type(media_type: &str) -> Option<Mode> {
         let name = media_type.split(';').next()?.trim().to_ascii_lowercase();
-        match name.strip_suffix("+proto").unwrap_or(&name) {
+        match name.trim_suffix("+proto") {
             "application/grpc-web" => Some(Mode::Binary),
             "application/grpc-web-text" => Some(Mode::Text),
             _ => None,
@@ -201,7 +201,6 @@ impl HttpBody for EncodingBody {
 
 #[cfg(test)]
 mod tests {
-    use std::convert::Infallible;
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -220,7 +219,7 @@ mod tests {
         let counted = Arc::new(Budget::new(Arc::clone(&unread)));
         let service = service_fn(move |_| {
             let response = counted.track_unread(vec![7; CHUNK_BYTES + 1].into(), ());
-            std::future::ready(Ok::<_, Infallible>(Response::new(Full::new(response))))
+            std::future::ready(Ok::<_, !>(Response::new(Full::new(response))))
         });
 
         let request = Request::post("/").header(CONTENT_TYPE, TEXT).body(Body::empty()).expect("a request");

@@ -83,7 +83,7 @@ impl PartSender {
     async fn send(&self, parts: impl IntoIterator<Item = Part>) -> Result<(), Status> {
         for Part { text, hand_count, omitted_voided_count, cursor } in parts {
             let resume_token = convert::encode_export_token(self.filter.as_ref(), cursor);
-            let currency = self.filter.as_ref().map(|filter| filter.currency.clone()).unwrap_or_default();
+            let currency = self.filter.as_ref().map_or_default(|filter| filter.currency.clone());
             let response = pb::ExportHandsResponse { text, hand_count, resume_token, currency, omitted_voided_count };
             self.sender.send(Ok(response)).await.map_err(|_| Status::cancelled("the caller has disconnected"))?;
         }
@@ -147,8 +147,7 @@ fn skipped_hands_status(skipped: SkippedHands, listed: &[HandId], cause: Option<
     let more = if more == 0 { String::new() } else { format!(" and {more} more") };
     let why: String = cause.message().chars().take(200).collect();
     let message = format!("all hands were exported except {}{more}: {why}", first.join(", "));
-    let (reason, mut metadata) =
-        cause.get_details_error_info().map(|info| (info.reason, info.metadata)).unwrap_or_default();
+    let (reason, mut metadata) = cause.get_details_error_info().map_or_default(|info| (info.reason, info.metadata));
     metadata.extend([("hand_ids".to_owned(), ids.join(",")), ("count".to_owned(), skipped.count.to_string())]);
     let details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
     Status::with_error_details_and_metadata(cause.code(), message, details, cause.metadata().clone())

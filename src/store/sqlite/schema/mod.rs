@@ -183,7 +183,7 @@ fn describe_missing_key(key: &Key, found: &Catalog) -> MissingKey {
         index.push('_');
     }
     let drop = if found.find(&index).is_some() { format!("DROP INDEX {index}; ") } else { String::new() };
-    let condition = predicate.as_ref().map(|predicate| format!(" WHERE {predicate}")).unwrap_or_default();
+    let condition = predicate.as_ref().map_or_default(|predicate| format!(" WHERE {predicate}"));
     let has_table = found.find(table).is_some_and(|object| object.kind == "table");
     let repair = has_table.then(|| format!("{drop}CREATE UNIQUE INDEX {index} ON {table} ({columns}){condition};"));
     MissingKey { name, repair }

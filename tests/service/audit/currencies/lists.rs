@@ -99,7 +99,7 @@ async fn check_filters(client: &mut Client) {
         // `player` is only a prefix of the real player IDs, so it must match nothing.
         for (player_id, expected) in [(String::new(), expected), (player(1), expected), ("player".to_owned(), &[])] {
             let currency = currency.to_owned();
-            let table_filter = table.map(table_id).unwrap_or_default();
+            let table_filter = table.map_or_default(table_id);
             let filter =
                 pb::HandFilter { player_id, table_id: table_filter, currency, all_currencies, ..Default::default() };
 

@@ -106,7 +106,7 @@ async fn rejected_acknowledgement_leaves_state_file_unchanged() {
         audited.owner.run(damage).await;
         let ids = audited.finding_ids();
         let before = audited.saved_state();
-        assert!(!ids.is_empty());
+        assert_ne!(ids, [""; 0]);
         for id in ids.chunks(1) {
             assert_exit(&audited.acknowledge(id), 2, &["is unchanged", why]);
         }

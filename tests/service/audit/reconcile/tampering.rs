@@ -1,6 +1,7 @@
 //! Randomised tests of promise 5 against a dishonest database owner. The owner changes, erases, adds and reorders
 //! hands, table records and transfers, and then recomputes all hash chains and balances.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 
 use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, Witness};
@@ -229,10 +230,8 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
                 round.check_checkpoints(&report);
             }
             CoverUp::Leaves => {
-                assert!(
-                    matches!(in_database[..], [one] if one.what.starts_with("the stored head")),
-                    "{in_database:#?}"
-                );
+                assert_matches!(in_database[..], [one] if one.what.starts_with("the stored head"),
+                    "{in_database:#?}");
                 round.check_checkpoints(&report);
             }
             CoverUp::Nothing => round.check_finding_subjects(&report),
@@ -249,10 +248,8 @@ async fn run_rounds(mut owner: DbOwner, rounds: std::ops::Range<u64>) {
             let (incremental, _) = owner.audit_since(baselines, Extent::New).await;
             match cover {
                 CoverUp::Nothing => round.check_finding_subjects(&incremental),
-                _ => assert!(
-                    matches!(&incremental.log[..], [one] if one.what.starts_with("the stored head")),
-                    "{incremental:#?}"
-                ),
+                _ => assert_matches!(&incremental.log[..], [one] if one.what.starts_with("the stored head"),
+                    "{incremental:#?}"),
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Tests what streams and spectators see while players pledge and cut. Neither a pledge nor an individual cut has an
 //! event.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -93,7 +94,7 @@ async fn spectator_view(server: &mut TestServer, hand: Option<&pb::Hand>) -> pb:
         let guest = PlayerId::new("guest").expect("an id");
         let request = TableRequest::Cut { hand, player: guest.clone(), cut: cut_for(1, 1), next_pledge: None };
         let refused = server.dealer.play(table, &context(), &request, &Viewer::Player(guest)).await;
-        assert!(matches!(refused, Err(DealerError::HandUnknown(_))), "{refused:?}");
+        assert_matches!(refused, Err(DealerError::HandUnknown(_)));
     }
     let request = pb::GetTableRequest { table_id: TABLE.into(), as_player: "guest".into() };
     let table = server.client.tables.get_table(request).await.expect("a table").into_inner().table.expect("a table");

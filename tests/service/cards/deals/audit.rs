@@ -1,5 +1,7 @@
 //! Tests that when an auditor opens a deck, their name, the time and the reason are recorded before the deck is shown.
 
+use std::assert_matches;
+
 use razz_dealer::internal::dealer::{DealerError, OpenedHand, RequestContext, TableRequest};
 use razz_dealer::internal::engine::{Rejection, TableEvent};
 use razz_dealer::internal::fairness::{DeckSecret, Seed, seal};
@@ -68,7 +70,7 @@ async fn failed_deck_opening_is_not_recorded(db: &TestDb) {
     // This dealer lacks the deck's key.
     let dealer = TestDealer::open(db, sealing_key(2)).await;
     let refused = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a test".into(), &context()).await;
-    assert!(matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. })));
+    assert_matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. }));
     assert_eq!(recorded_openings(&dealer).await, []);
     dealer.close().await;
 
@@ -85,7 +87,7 @@ async fn failed_deck_opening_is_not_recorded(db: &TestDb) {
 
     let dealer = TestDealer::open(db, sealing_key(1)).await;
     let refused = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a test".into(), &context()).await;
-    assert!(matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. })));
+    assert_matches!(refused, Err(DealerError::DeckUnreadable { hand: 1, .. }));
     assert_eq!(recorded_openings(&dealer).await, []);
     dealer.close().await;
 }

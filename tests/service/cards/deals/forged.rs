@@ -1,6 +1,8 @@
 //! Tests that the dealer fails with a clear error if a record or deck was tampered with in the database. The
 //! `reconcile` tests cover what an audit finds.
 
+use std::assert_matches;
+
 use razz_dealer::internal::dealer::{DealerError, TableRequest};
 use razz_dealer::internal::fairness::{DeckSecret, SealingKeys, Seed};
 use razz_dealer::internal::ledger::HandId;
@@ -95,7 +97,7 @@ async fn dealing_fails_with_corruption_error_after_record_is_tampered_with() {
         let dealer = TestDealer::open(&db, sealing_key(1)).await;
         let error = dealer.play(TableRequest::Deal { hand: 2 }).await.expect_err(change);
 
-        assert!(matches!(error, DealerError::Corrupt(_)), "{change}: {error:?}");
+        assert_matches!(error, DealerError::Corrupt(_), "{change}: {error:?}");
         dealer.close().await;
     }
 }
@@ -115,16 +117,13 @@ async fn hand_with_a_swapped_number_or_without_its_deck_shows_no_cards() {
     db.tamper(swap).await;
     let dealer = TestDealer::open(&db, sealing_key(1)).await;
     let opened = dealer.dealer.open_deck(TABLE, 1, "board".into(), "a complaint".into(), &context()).await;
-    assert!(matches!(&opened, Err(DealerError::Corrupt(why)) if why.contains("its records disagree")), "{opened:?}");
+    assert_matches!(&opened, Err(DealerError::Corrupt(why)) if why.contains("its records disagree"));
     dealer.close().await;
 
     db.tamper("DELETE FROM hands WHERE number = 3").await;
     let dealer = TestDealer::open(&db, sealing_key(1)).await;
     let shown = dealer.dealer.hand(open, &viewer(1)).await;
-    assert!(
-        matches!(&shown, Err(DealerError::DeckUnreadable { why, .. }) if why == "it is not in the database"),
-        "{shown:?}"
-    );
+    assert_matches!(&shown, Err(DealerError::DeckUnreadable { why, .. }) if why == "it is not in the database");
     dealer.close().await;
 }
 
@@ -137,6 +136,6 @@ async fn no_payment_builds_on_an_impossible_balance() {
     let dealer = TestDealer::open(&db, sealing_key(1)).await;
     let paid = dealer.dealer.deposit(wallet_of(&player(1)), chips(100), &context()).await;
 
-    assert!(matches!(&paid, Err(DealerError::Corrupt(why)) if why.ends_with("holds -5")), "{paid:?}");
+    assert_matches!(&paid, Err(DealerError::Corrupt(why)) if why.ends_with("holds -5"));
     dealer.close().await;
 }

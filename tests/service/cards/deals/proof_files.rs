@@ -20,7 +20,7 @@ fn verify_folder(folder: &Path, root: Option<&str>) -> Vec<(String, String)> {
     let mut found = Vec::new();
     for path in names {
         let text = path.display().to_string();
-        let root = root.map(|root| vec!["--root", root]).unwrap_or_default();
+        let root = root.map_or_default(|root| vec!["--root", root]);
         let ours = run(&[&["verify", "--proof", &text], &root[..]].concat());
         let python = Command::new("python3")
             .arg("-BS")

@@ -1,6 +1,7 @@
 //! Tests what a hand's records prove without a key: the deck root, which precedes the first card, and every card that
 //! was shown. They must reveal nothing else.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -60,7 +61,7 @@ async fn closing_proof_covers_exactly_the_revealed_cards(db: &TestDb) {
         assert_eq!(proved, open);
 
         // The root is in the first record. The proof nodes are stored once, in the record that awards the pot.
-        assert!(matches!(records[0].events.first(), Some(Event::HandOpened(_))));
+        assert_matches!(records[0].events.first(), Some(Event::HandOpened(_)));
         let with_nodes = records.iter().filter(|record| !record.proof.nodes.is_empty());
         let with_nodes: Vec<&HandRecord> = with_nodes.collect();
         assert_eq!(with_nodes.len(), 1);
@@ -159,7 +160,7 @@ async fn open_decks_setting_publishes_deck_at_settlement(db: &TestDb) {
     let script = Arc::new(|_, hand| Some(razz_dealer::internal::lab::players::deck(1, hand)));
     let mut dealer = TestDealer::with_store(store, sealing_key(1), Decks::Scripted(script));
     dealer.play_hand().await;
-    assert!(matches!(published_decks(&dealer).await.last(), Some((_, OpenDeck::Script { .. }))));
+    assert_matches!(published_decks(&dealer).await.last(), Some((_, OpenDeck::Script { .. })));
     verify_table(&*dealer.store, TABLE).await.expect("whole");
     dealer.close().await;
 }

@@ -193,7 +193,7 @@ fn mask_events(events: &mut [pb::GameEvent], hand: Option<&pb::Hand>, viewer: &s
         let player = hand.iter().flat_map(|hand| &hand.players).find(|player| player.seat == seat);
         player.is_some_and(|player| player.status() == pb::HandPlayerStatus::Shown)
     };
-    let visibility = hand.map(visibility_of).unwrap_or_default();
+    let visibility = hand.map_or_default(visibility_of);
 
     for event in events {
         event.time = None;

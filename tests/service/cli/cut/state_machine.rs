@@ -102,7 +102,7 @@ fn table_update(words: &str) -> pb::WatchTableResponse {
     });
 
     let player_id = ann_unless(has("unseated"));
-    let cut_pledge = value("held=").map(pledge).unwrap_or_default();
+    let cut_pledge = value("held=").map_or_default(pledge);
     let table = pb::Table {
         status: if has("closed") { pb::TableStatus::Closed } else { pb::TableStatus::Open }.into(),
         settings: Some(pb::TableSettings { cut_time: super::CUT_TIME.filter(|_| !has("off")), ..Default::default() }),

@@ -1,6 +1,5 @@
 //! Tests that use a mock server for responses that a healthy, up-to-date dealer cannot be made to send.
 
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
@@ -39,10 +38,10 @@ impl<Q, A> UnaryService<Q> for UnaryHandler<Q, A> {
 
 impl<Q: Proto, A: Proto> Service<http::Request<Body>> for MockService<Q, A> {
     type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = BoxFuture<Self::Response, Infallible>;
+    type Error = !;
+    type Future = BoxFuture<Self::Response, !>;
 
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), !>> {
         Poll::Ready(Ok(()))
     }
 

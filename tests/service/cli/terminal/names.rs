@@ -68,7 +68,7 @@ async fn bots_and_watchers_find_table_in_non_default_currency() {
     let output = || std::fs::read_to_string(&path).expect("text");
     eventually("the seat of the bot", async || {
         assert!(watch.is_running() && bots.is_running(), "{}", output());
-        output().contains("Seats: 1 bot-ada\n").then_some(()).ok_or_else(output)
+        output().contains("Seats: 1 bot-ada\n").ok_or_else(output)
     })
     .await;
     assert!(output().starts_with("Currency: play\n") && output().contains("1 bot-ada\n"), "{}", output());

@@ -1,5 +1,6 @@
 //! Tests R42 with two dealers and the real clock. `tests/simulation/clock/elsewhere.rs` covers the other cases.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use razz_dealer::internal::dealer::Decks;
@@ -35,7 +36,7 @@ async fn r42_player_who_sits_out_via_another_dealer_is_folded_promptly() {
 
         // The fold follows the records of the deal and the bring-in.
         let events = eventually("the fold", async || one.hand_records(1).await.into_iter().nth(2)).await.events;
-        assert!(matches!(events[..], [Event::TimedOut { away: true, .. }, Event::Folded { .. }]), "{events:?}");
+        assert_matches!(events[..], [Event::TimedOut { away: true, .. }, Event::Folded { .. }], "{events:?}");
 
         for clock in clocks {
             clock.abort();

@@ -1,6 +1,7 @@
 //! A dealer catches up on an open hand by reading only the new records. The simulation tests compare the result with a
 //! full load.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -47,7 +48,7 @@ async fn only_table_change_or_corruption_triggers_full_reload() {
     let last = stay_in(&first, &hand).await.tip.seq.0;
     db.tamper(&format!("UPDATE hand_records SET bytes = hash WHERE seq = {last}")).await;
     let refusal = second.dealer.table(TABLE, &Viewer::Public).await.expect_err("a damaged record");
-    assert!(matches!(&refusal, DealerError::Corrupt(why) if why.contains("its hash does not match")), "{refusal:?}");
+    assert_matches!(&refusal, DealerError::Corrupt(why) if why.contains("its hash does not match"));
 
     // Delete the record, so that the store is behind the first dealer's cache although its epoch is unchanged.
     db.tamper(&format!("DELETE FROM hand_records WHERE seq = {last}")).await;

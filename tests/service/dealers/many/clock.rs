@@ -93,7 +93,7 @@ async fn r38_both_dealers_show_the_same_clock() {
     }
 
     set_connected(&mut one, &table, &player, true).await;
-    assert!(disconnected_players(&mut other, &table).await.is_empty());
+    assert_eq!(disconnected_players(&mut other, &table).await, [""; 0]);
 
     // The next hand uses the changed settings, which have no clock.
     void_latest_hand(&mut one, &table).await;

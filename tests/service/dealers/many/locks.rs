@@ -1,5 +1,6 @@
 //! Commands never deadlock, and never wait for the lock of a table that they do not use.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -339,7 +340,7 @@ async fn locked_table_does_not_count_as_an_outage() {
     let context = worker.context();
 
     let closed = worker.dealer.change_table(TableId(id), TableCommand::Close, &context).await;
-    assert!(matches!(closed, Err(DealerError::Store(StoreError::Busy))), "{closed:?}");
+    assert_matches!(closed, Err(DealerError::Store(StoreError::Busy)));
 
     held.close().await.expect("released");
     drop(worker);

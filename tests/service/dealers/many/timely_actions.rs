@@ -1,5 +1,6 @@
 //! A player who acts before the deadline is not timed out, whatever the action has to wait for (R40).
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -57,7 +58,7 @@ async fn call_while_the_table_is_locked(time_to_act_ms: u32, at_another_dealer: 
     let send = async || dealer.play(TABLE, &context_with_id("call"), &call, &Viewer::Public).await;
     let past_short_turn = Duration::from_millis(u64::from(SHORT_TURN_MS) + 400);
     let (first, ()) = tokio::join!(send(), sleep(past_short_turn));
-    assert!(matches!(first, Err(DealerError::AnswerUnread(_))), "the hand cannot be settled yet: {first:?}");
+    assert_matches!(first, Err(DealerError::AnswerUnread(_)), "the hand cannot be settled yet: {first:?}");
 
     held.close().await.expect("released");
     assert_eq!(send().await.expect("a repeat").view.status, Status::Settled);
@@ -129,7 +130,7 @@ async fn r40_slow_commit_restarts_the_next_turns_clock() {
     // The third record, after the deal and the bring-in, ends the next turn.
     eventually("the end of the turn", async || dealer.hand_records(1).await.len() >= 3).await;
     clock.abort();
-    assert!(matches!(dealer.hand_records(1).await[2].events[..], [Event::ClockRestarted { .. }]));
+    assert_matches!(dealer.hand_records(1).await[2].events[..], [Event::ClockRestarted { .. }]);
 }
 
 /// Seats two players at a test dealer whose store can delay a commit and shift its clock.
@@ -194,8 +195,8 @@ async fn r40_action_rejected_for_overload_restarts_the_clock() {
     let context = context();
     let (_, refused) = tokio::join!(dealer.dealer.deposit(wallet_of(&player(1)), chips(1), &context), refused);
 
-    assert!(matches!(refused, Err(DealerError::Crowded { .. })), "{refused:?}");
+    assert_matches!(refused, Err(DealerError::Crowded { .. }));
     eventually("the end of the turn", async || dealer.hand_records(1).await.len() >= 2).await;
     clock.abort();
-    assert!(matches!(dealer.hand_records(1).await[1].events[..], [Event::ClockRestarted { .. }]));
+    assert_matches!(dealer.hand_records(1).await[1].events[..], [Event::ClockRestarted { .. }]);
 }

@@ -1,6 +1,7 @@
 //! Tests a failover to a server that lacks the latest commits. A dealer may still have the lost records in its cache,
 //! and must never base a commit on them.
 
+use std::assert_matches;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
@@ -126,7 +127,7 @@ async fn commits_never_build_on_records_lost_in_failover() {
     let again = ahead.dealer.play(table_id(RETRY), &retry_context, &calls[0], &Viewer::Public).await;
     assert_eq!(again.expect("carried out again").tip.seq.0, 3);
     let late = ahead.dealer.play(table_id(LATE_RETRY), &retry_context, &calls[1], &Viewer::Public).await;
-    assert!(matches!(late, Err(DealerError::HandChanged { .. })), "{late:?}");
+    assert_matches!(late, Err(DealerError::HandChanged { .. }));
 
     // All of these requests would be valid in the first dealer's stale cache.
     assert_eq!(instead[0].view.legal.seat, lost[0].view.legal.seat);
@@ -141,7 +142,7 @@ async fn commits_never_build_on_records_lost_in_failover() {
     let named = RequestContext { hand: Some(lost[2].id), ..context() };
     let to_lost = TableRequest::Void { hand: 2, reason: "it was lost".into() };
     let result = ahead.dealer.play(table_id(LOST_HAND), &named, &to_lost, &Viewer::Public).await;
-    assert!(matches!(result, Err(DealerError::HandUnknown(id)) if id == lost[2].id), "{result:?}");
+    assert_matches!(result, Err(DealerError::HandUnknown(id)) if id == lost[2].id);
 
     let wallet = other.dealer.wallet(&wallet_of(&player(CHANGE, 1))).await.expect("a wallet");
     assert_eq!(wallet.balance, 500 - replacing_rebuy - final_rebuy, "the lost rebuy is not charged");

@@ -1,5 +1,6 @@
 //! Tests hands that belong to a month whose partitions are missing.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -86,10 +87,7 @@ async fn missing_partition_blocks_only_hands_of_that_month() {
     store.maintain().await.expect("the partitions are made");
     for (number, context, request, result) in refused {
         let is_clear = |why: &str| why.contains("no partition") && why.contains("created soon");
-        assert!(
-            matches!(&result, Err(DealerError::Store(StoreError::Unreachable(why))) if is_clear(why)),
-            "{result:?}"
-        );
+        assert_matches!(&result, Err(DealerError::Store(StoreError::Unreachable(why))) if is_clear(why));
         now.dealer
             .play(table_id(number), &context, &request, &Viewer::Public)
             .await

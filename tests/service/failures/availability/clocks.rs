@@ -1,6 +1,7 @@
 //! Tests that an outage which only another dealer saw times nobody out, and that a healthy database lets clocks
 //! expire (R40).
 
+use std::assert_matches;
 use std::time::Duration;
 
 use razz_dealer::internal::client::Client;
@@ -74,7 +75,7 @@ async fn r40_lost_standby_restarts_the_clock_that_an_idle_dealer_holds() {
     let events = wait_for_end_of_turn(&mut admin).await;
     assert_error_in(&unconfirmed, &NOT_ACKNOWLEDGED);
     assert_error_in(&failed, &NOT_ACKNOWLEDGED);
-    assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
+    assert_matches!(events[..], [Event::ClockRestarted { .. }], "{events:?}");
 }
 
 /// Holds the locks of `command` while a player acts. `%s` in the command is the current partition of the hand records.
@@ -94,7 +95,7 @@ async fn check_lock_restarts_the_clock(command: &str) {
 
     let events = wait_for_end_of_turn(&mut owner).await;
     assert_error_in(&failed, &NOT_ACKNOWLEDGED);
-    assert!(matches!(events[..], [Event::ClockRestarted { .. }]), "{events:?}");
+    assert_matches!(events[..], [Event::ClockRestarted { .. }], "{events:?}");
     wait_for_time_out(&mut owner).await;
 }
 
@@ -127,7 +128,7 @@ async fn r38_clock_expires_without_a_restart_if_the_database_is_far_away() {
 
     let (near, far) = tokio::join!(end_turn(40), end_turn(300));
 
-    assert!(matches!((&near[0], &far[0]), (Event::TimedOut { .. }, Event::TimedOut { .. })), "{near:?}, {far:?}");
+    assert_matches!((&near[0], &far[0]), (Event::TimedOut { .. }, Event::TimedOut { .. }), "{near:?}, {far:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,6 +1,7 @@
 //! Tests which connections a dealer keeps, and that its readiness follows its reads. `tests/system/liveness` combines
 //! such faults at random.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -247,7 +248,7 @@ async fn failed_transaction_is_rolled_back_before_its_error_is_returned() {
     // The first fails the message that begins the transaction, and the second fails the read itself.
     for right in ["EXECUTE ON FUNCTION pg_postmaster_start_time", "SELECT ON deck_keys"] {
         admin.run(&format!("REVOKE {right} FROM PUBLIC, razz_dealer")).await;
-        assert!(matches!(store.old_keys().await, Err(StoreError::Unusable(_))), "{right}");
+        assert_matches!(store.old_keys().await, Err(StoreError::Unusable(_)), "{right}");
         assert_eq!(admin.pids("state ~ 'aborted'").await, [0; 0], "{right}");
 
         admin.run(&format!("GRANT {right} TO razz_dealer")).await;

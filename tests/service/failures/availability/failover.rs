@@ -1,6 +1,7 @@
 //! Failover tests: the primary crashes under load, and its standby is promoted. `RAZZ_FAILOVER_HANDS` sets how many
 //! hands each table plays.
 
+use std::assert_matches;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -113,7 +114,7 @@ async fn unreplicated_commit_is_never_signed() {
     run(&pair.fleet.database.dealer_url(), deposit).await;
 
     let result = log.run_once().await;
-    assert!(matches!(result, Err(LogError::Store(_))), "{result:?}");
+    assert_matches!(result, Err(LogError::Store(_)));
     assert_eq!(log.status().size, 0, "the feed does not get the leaf");
     drop(log);
 

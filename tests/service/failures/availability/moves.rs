@@ -31,7 +31,7 @@ fn run_manual_block(section: &str, block: usize, fleet: &Fleet, [old, new]: [&Cl
     }
 
     let ended = shell.output_with_timeout().expect("bash");
-    let [out, err] = [ended.stdout, ended.stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+    let [out, err] = [ended.stdout, ended.stderr].map(String::from_utf8_lossy_owned);
     assert!(ended.status.success(), "{section}: {out}{err}");
     out
 }

@@ -29,7 +29,7 @@ fn deposit(player: &str) -> pb::DepositRequest {
 
 /// Sends new deposits until the task is aborted, and checks that each one fails.
 async fn send_failing_deposits(mut client: Client, name: String, deadline: Duration) {
-    for number in 0.. {
+    for number in 0..=u64::MAX {
         let mut request = tonic::Request::new(deposit(&format!("{name}-{number}")));
         request.set_timeout(deadline);
         let status = client.wallets.deposit(request).await.expect_err("no standby has it");

@@ -1,5 +1,7 @@
 //! Tests the commands and calls that read from a hot standby.
 
+use std::assert_matches;
+
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::internal::store::{Store, StoreError};
@@ -144,7 +146,7 @@ async fn back_office_reads_from_a_standby_without_reporting_damage() {
     let store = PostgresStore::open(settings).await.expect("a store");
     let (epoch, _) = store.wallet(&support::wallet_key("ann")).await.expect("a wallet");
     let error = store.confirm(epoch).await;
-    assert!(matches!(&error, Err(StoreError::Unusable(why)) if why.contains("standby")), "{error:?}");
+    assert_matches!(&error, Err(StoreError::Unusable(why)) if why.contains("standby"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

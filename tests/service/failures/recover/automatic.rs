@@ -109,7 +109,7 @@ async fn running_dealers_settle_overdue_hand_exactly_once() {
     tokio::time::sleep(Duration::from_millis(2_500)).await;
 
     assert_eq!(settlements(&*store, soon.id()).await.len(), 1);
-    assert!(settlements(&*store, later.id()).await.is_empty());
+    assert_eq!(settlements(&*store, later.id()).await, []);
 
     store.close().await;
     for serve in serves {

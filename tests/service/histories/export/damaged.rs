@@ -188,7 +188,7 @@ async fn export_with_missing_key_leaves_no_file() {
     let ended = run(&["export", "--database", &db.url(), "--format", "csv", "--as-player", "p1", "--out", &out]);
 
     assert!(ended.code == Some(2) && ended.err.contains(&id), "{}", ended.err);
-    assert!(file_names(folder.path()).is_empty());
+    assert_eq!(file_names(folder.path()), [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

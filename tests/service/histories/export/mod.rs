@@ -13,6 +13,7 @@ mod syncs;
 mod trackers;
 mod voided;
 
+use std::assert_matches;
 use std::path::{Path, PathBuf};
 
 use razz_dealer::internal::client::Client;
@@ -99,7 +100,7 @@ async fn each_hand_is_exported_exactly_once(db: &TestDb) {
 
     // A resumed export contains the open hand once it has ended, and does not repeat the others.
     let mut next = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, export.place());
-    assert!(exported_numbers(&dealer, &mut next).await.is_empty());
+    assert_eq!(exported_numbers(&dealer, &mut next).await, [0_u64; 0]);
 
     dealer.play_out(open).await;
     dealer.play(TableRequest::Settle { hand: OPEN_HAND }).await.expect("a settlement");
@@ -130,7 +131,7 @@ async fn export_from_unknown_position_is_rejected(db: &TestDb) {
     for wrong in [other_hand, beyond_the_end] {
         let mut export = dealer.dealer.begin_export(HandQuery::default(), Viewer::Public, wrong);
         let refused = dealer.dealer.export_batch(&mut export).await.map(drop).expect_err("no such end");
-        assert!(matches!(refused, DealerError::PlaceUnknown), "{refused}");
+        assert_matches!(refused, DealerError::PlaceUnknown, "{refused}");
     }
 
     dealer.close().await;
@@ -189,7 +190,7 @@ async fn empty_csv_export_sends_header_once() {
     let mut client = serve.client().await;
     let request = pb::ExportHandsRequest { format: ExportFormat::Csv.into(), ..pb::ExportHandsRequest::default() };
     let (sent, _) = export_parts(&mut client, request.clone()).await;
-    assert!(matches!(&sent[..], [part] if part.text == csv::HEADER && part.hand_count == 0), "{sent:?}");
+    assert_matches!(&sent[..], [part] if part.text == csv::HEADER && part.hand_count == 0, "{sent:?}");
 
     let resumed = pb::ExportHandsRequest { resume_token: sent[0].resume_token.clone(), ..request };
     let (again, status) = export_parts(&mut client, resumed).await;

@@ -27,7 +27,7 @@ fn private_settings(guests: &[i32]) -> pb::TableSettings {
 
 /// Returns the error's reason, or an empty string on success.
 fn error_reason<T>(response: Result<T, Status>) -> String {
-    response.err().map(|status| reason(&status)).unwrap_or_default()
+    response.err().map_or_default(|status| reason(&status))
 }
 
 async fn player_client(server: &AuthServer, number: i32) -> Client {

@@ -134,7 +134,7 @@ async fn lists_and_exports_hide_private_table_from_outsider(db: &TestDb) {
     for (number, seated, expected) in
         [(1, None, 1), (GUEST, None, 1), (GUEST, Some(1), 1), (OUTSIDER, None, 0), (OUTSIDER, Some(1), 0)]
     {
-        let player_id = seated.map(player).unwrap_or_default();
+        let player_id = seated.map_or_default(player);
         let list = pb::ListTablesRequest { page_size: 1, player_id, include_closed: true, ..Default::default() };
         let own =
             player_client(&server, number).await.tables.list_tables(list.clone()).await.expect("a page").into_inner();

@@ -1,5 +1,6 @@
 //! Tests `keys rotate log`. The log must keep its name, and always have a key that can continue it.
 
+use std::assert_matches;
 use std::fs;
 
 use razz_dealer::internal::evidence::Signer;
@@ -143,7 +144,7 @@ async fn log_rotation_can_be_killed_at_each_write(db: &TestDb) {
                 if first.code.is_none() {
                     was_killed = true;
                     let second = Process::spawn(room.command(ROTATE)).finish(TIMEOUT);
-                    assert!(matches!(second.code, Some(0 | 1)), "{calls} {nth}: {}", second.err);
+                    assert_matches!(second.code, Some(0 | 1), "{calls} {nth}: {}", second.err);
                 }
                 let public = room.files.read("tlog.key.pub");
                 assert!(check().await.iter().all(|key| public.contains(key)), "{calls} {nth}: {public}");

@@ -1,5 +1,7 @@
 //! Tests the `WatchLog` stream: its starting point, heartbeats, shutdown, and stalled readers.
 
+use std::assert_matches;
+
 use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use razz_dealer::pb::log_entry::Kind;
@@ -30,7 +32,7 @@ async fn feed_opened_with_from_now_skips_existing_entries(db: &TestDb) {
 
     server.deposit(2, 7).await;
     let entries = reader.next_message().await.expect("the new entry, before any heartbeat").entries;
-    assert!(matches!(&entries[..], [pb::LogEntry { kind: Some(Kind::Transfer(it)), .. }] if it.amount == 7));
+    assert_matches!(&entries[..], [pb::LogEntry { kind: Some(Kind::Transfer(it)), .. }] if it.amount == 7);
 
     // A platform can always set `from_now`, because a resume token takes precedence.
     let mut resumed = FeedReader::open_with(&server.client, from_now(&first.resume_token)).await.expect("a stream");

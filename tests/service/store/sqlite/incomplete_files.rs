@@ -1,5 +1,6 @@
 //! Tests database files that were cut off, damaged, or copied without some of their auxiliary files.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -139,7 +140,7 @@ async fn write_ahead_log_is_kept_if_the_main_file_is_lost() {
 
         let error = open_error(&path).await;
 
-        assert!(matches!(&error, StoreError::Corrupt(why) if why.contains("but its -wal file is not")), "{error:?}");
+        assert_matches!(&error, StoreError::Corrupt(why) if why.contains("but its -wal file is not"));
         assert!(fs::read(path.with_extension("db-wal")).is_ok_and(|wal| wal == young.wal), "{bytes:?}");
     }
 }

@@ -8,6 +8,7 @@ mod read_only;
 mod sharing;
 mod upgrade;
 
+use std::assert_matches;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -125,8 +126,7 @@ async fn closed_store_returns_unreachable_error() {
 
     store.close().await;
 
-    let assert_unreachable =
-        |error: Option<StoreError>| assert!(matches!(error, Some(StoreError::Unreachable(_))), "{error:?}");
+    let assert_unreachable = |error: Option<StoreError>| assert_matches!(error, Some(StoreError::Unreachable(_)));
     assert_unreachable(store.commit(model.epoch, model.act("act")).await.err());
     assert_unreachable(store.table(model.id).await.err());
     assert_unreachable(store.parts().log_audit.chip_totals_by_currency().await.err());
@@ -154,7 +154,7 @@ async fn newer_schema_is_rejected_and_left_unchanged() {
 async fn corrupt_or_foreign_database_cannot_be_opened() {
     let (folder, path) = temp_db_path();
     let assert_refused = |error: StoreError| {
-        assert!(matches!(error, StoreError::Unrecognised(_) | StoreError::ForeignDatabase), "{error:?}");
+        assert_matches!(error, StoreError::Unrecognised(_) | StoreError::ForeignDatabase);
         assert!(!error.to_string().contains("damaged"), "{error}");
     };
 
@@ -181,7 +181,7 @@ async fn corrupt_or_foreign_database_cannot_be_opened() {
     assert_eq!(std::fs::read(&empty).expect("the file"), b"", "the file was changed");
 
     let nowhere = open_error(&folder.path().join("no/such/folder/razz.db")).await;
-    assert!(matches!(nowhere, StoreError::Unreachable(_)), "{nowhere:?}");
+    assert_matches!(nowhere, StoreError::Unreachable(_));
 }
 
 /// Damages the database by dropping the protective triggers and then deleting rows.
@@ -213,7 +213,7 @@ async fn deleted_rows_affect_only_their_own_table() {
     ];
     assert_eq!(orphans, expected);
 
-    assert!(matches!(store.table(model.id).await, Err(StoreError::Corrupt(_))));
+    assert_matches!(store.table(model.id).await, Err(StoreError::Corrupt(_)));
     let tables = store.tables(None, 9).await.expect("both tables");
     assert!(tables[0].row.is_err() && tables[1].row.is_ok(), "{tables:?}");
 

@@ -159,7 +159,7 @@ fn add_payment(
 fn payment_line(payment: &Payment, record: Option<&WalletRecord>) -> Line {
     let (player, currency) = split_wallet_key(&payment.wallet);
     let call = if payment.amount > 0 { Call::Deposit } else { Call::Withdraw };
-    let caller = record.map(|record| record.origin.caller.clone()).unwrap_or_default();
+    let caller = record.map_or_default(|record| record.origin.caller.clone());
     Line {
         player_id: player.to_owned(),
         currency: currency.to_owned(),

@@ -100,7 +100,7 @@ pub(super) fn find_password(path: &Path, wanted: [&[&str]; 4]) -> Result<Option<
         return Err(ignored("only its owner may have access"));
     }
     let text = input::read_passwords(path).map_err(|error| ignored(&error.to_string()))?;
-    let lines = text.split(|byte| *byte == b'\n').map(|line| line.strip_suffix(b"\r").unwrap_or(line));
+    let lines = text.split(|byte| *byte == b'\n').map(|line| line.trim_suffix(b"\r"));
     for fields in lines.filter(|line| !line.starts_with(b"#")).map(split_fields) {
         let is_match = fields
             .iter()

@@ -55,8 +55,7 @@ enum ScramState {
 
 impl Login {
     pub fn new(parameters: &Parameters, role: &str, password: Vec<u8>) -> Result<Login, String> {
-        let listed: Vec<&str> =
-            parameters.get("require_auth").map(|list| list.split(',').collect()).unwrap_or_default();
+        let listed: Vec<&str> = parameters.get("require_auth").map_or_default(|list| list.split(',').collect());
         let is_negated = listed.iter().all(|method| method.starts_with('!'));
         let listed: Vec<&str> = listed.iter().map(|method| &method[usize::from(is_negated)..]).collect();
         if !listed.iter().all(|method| METHODS.contains(method)) {

@@ -1,5 +1,7 @@
 //! Tests the audit of the log's tree against checkpoints and earlier audits, and while the log changes.
 
+use std::assert_matches;
+
 use razz_dealer::internal::audit::{AuditResult, Baselines, Report, Scope};
 use razz_dealer::internal::evidence::{Head, TreeHash};
 
@@ -164,7 +166,7 @@ async fn audit_that_finds_a_damaged_hash_saves_no_baselines() {
         let (report, baselines) = db.audit(&Scope::default(), None, "").await;
 
         let findings = AuditResult::from(report).findings;
-        assert!(matches!(&findings[..], [one] if one.to_string().ends_with(expected)), "{damage}: {findings:#?}");
+        assert_matches!(&findings[..], [one] if one.to_string().ends_with(expected), "{damage}: {findings:#?}");
         assert_eq!(baselines, Ok(None), "{damage}");
     }
 }

@@ -68,7 +68,7 @@ async fn months_that_were_detached_concurrently_and_attached_again_cause_no_find
         run(&database.owner_url(), &format!("ALTER TABLE {table} ATTACH PARTITION {month} {bounds}")).await;
     }
 
-    assert!(!months.is_empty());
+    assert_ne!(months, []);
     assert_passes(&reconcile(&database.dealer_url(), &[]), "DETACH CONCURRENTLY");
 }
 
