@@ -54,8 +54,8 @@ for (const { tsc, files, options, types = "node", runs = "node" } of PROJECTS) {
   run(tsc, ...sources, ...flags, "--typeRoots", `${tools}/@types`);
   for (const file of sources.map((source) => source.replace(/ts$/, "js"))) {
     if (runs === "node") check(file);
-    // As in Node before 20.19.
-    if (!file.endsWith(".mjs") && process.features.require_module) check("--no-experimental-require-module", file);
+    // A loader that cannot `require` an ES module gets the CommonJS copy.
+    if (!file.endsWith(".mjs")) check("--no-require-module", file);
     if (!options.startsWith(BUNDLER)) continue;
     const platform = `--platform=${runs === "node" ? "node" : "browser"}`;
     run(`${tools}/.bin/esbuild`, file, "--bundle", platform, "--outfile=bundle.js", "--log-level=warning");
@@ -73,4 +73,4 @@ for (const [entry, expected] of Object.entries({ node: "TABLE_NOT_FOUND\n", web:
 
 // With two copies, `instanceof RazzError` would fail in a program that has both kinds of module.
 const both = 'import("razz-dealer").then((esm) => console.log(esm.RazzError === require("razz-dealer").RazzError))';
-if (process.features.require_module) equal(run("node", "--eval", both), "true\n");
+equal(run("node", "--eval", both), "true\n");
