@@ -55,11 +55,11 @@ function remediesByCode(platform: Platform): [RegExp, string][] {
 // The patterns below apply only until a dealer has responded. After that, a restart is the more likely cause.
 const OTHER_SERVER = /^HTTP (30\d|40[0345]|415)|unsupported content type|missing (trailer|status)|NO_APPLICATION_PROTO/;
 const UNREACHABLE = /was silent|does not answer|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH/;
-const CLOSED = /stream closed|Premature close|ECONNRESET|EPIPE|ERR_(HTTP2|SSL|STREAM)_|HPE_|UND_ERR_SOCKET/;
+const CLOSED = /stream closed|Premature close|ECONNRESET|EPIPE|ERR_(HTTP2|SSL|STREAM)_|HTTPParserError|UND_ERR_SOCKET/;
 /** The texts of Chrome, Firefox and Safari, which hide the cause of a network error from the page. */
 const HIDDEN = /Failed to fetch|NetworkError|Load failed/;
 
-/** Returns the codes of an error's causes. */
+/** Returns the codes and names of an error's causes. In `fetch`, an error of the HTTP parser has only a name. */
 function codesOf(error: Error): string {
   const causes = new Set<unknown>([error]);
   // The loop also visits the causes that it adds. `errors` has a cause for each IP address of the host.
@@ -67,7 +67,7 @@ function codesOf(error: Error): string {
     const { cause, errors } = Object(known);
     for (const inner of [cause, errors].flat()) causes.add(inner);
   }
-  return Array.from(causes, (cause) => Object(cause).code).join(" ");
+  return Array.from(causes, (cause) => `${Object(cause).code} ${Object(cause).name}`).join(" ");
 }
 
 /** Explains one client's connection errors. */
