@@ -6,7 +6,7 @@ use std::process::Command;
 
 use razz_dealer::internal::client::{Address, Client};
 use razz_dealer::pb;
-use support::command::{Process, RunOutput, ServeProcess, command};
+use support::command::{Process, RunOutput, ServeProcess, command, free_address};
 use support::requests::{self, TABLE};
 use support::wait::{TIMEOUT, eventually};
 
@@ -42,7 +42,7 @@ impl Room {
             fs::write(folder.path().join(name), token).expect("a token");
         }
 
-        let serve = serve(folder.path(), "127.0.0.1:0", "db");
+        let serve = serve(folder.path(), &free_address().to_string(), "db");
         Room { client: platform_client(folder.path(), &serve).await, serve, folder }
     }
 

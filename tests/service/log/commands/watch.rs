@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::time::{Duration, SystemTime};
 
 use razz_dealer::internal::evidence::{Checkpoint, Head, Signer};
-use support::command::{Process, RunOutput, ServeProcess, command};
+use support::command::{Process, RunOutput, ServeProcess, command, free_address};
 use support::wait::{TIMEOUT, eventually};
 
 use super::{TestDir, add_leaves, assert_contains, latest_checkpoint, run_expecting, stop_dealer, wait_until_signed};
@@ -84,10 +84,17 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     let files = TestDir::new();
     stop_dealer(serve_with_leaves(&files, 1, 1).await);
     files.copy("x.db", "older.db");
-    let serve = serve_with_leaves(&files, 1, 2).await;
+    let address = free_address().to_string();
+    let key = files.path_arg("x.db.tlog-key");
+    let serve_at = |database| {
+        let args = ["serve", "--log-json", "--listen", &address, "--tlog-key-file", &key, "--database"];
+        ServeProcess::spawn(command(&[&args[..], &[&files.path_arg(database)]].concat()))
+    };
+    let serve = serve_at("x.db");
+    add_leaves(&serve, 1).await;
+    wait_until_signed(&serve, 2).await;
 
     let out = files.path_arg("out");
-    let address = serve.addr().to_string();
     let args = ["tlog", "watch", "--out", &out, "--connect", &address, "--interval", "1", "--grace", "600"];
     let mut watch = command(&args);
     watch.stderr(File::create(files.path("err")).expect("a file"));
@@ -103,11 +110,6 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
     stop_dealer(serve);
     eventually("the outage", async || files.read("err").contains("Trying again")).await;
 
-    let key = files.path_arg("x.db.tlog-key");
-    let serve_at = |database| {
-        let args = ["serve", "--log-json", "--listen", &address, "--tlog-key-file", &key, "--database"];
-        ServeProcess::spawn(command(&[&args[..], &[&files.path_arg(database)]].concat()))
-    };
     // With its witness, the dealer would not serve the older database.
     files.remove("x.db.tlog-key.witness");
     let older = serve_at("older.db");
