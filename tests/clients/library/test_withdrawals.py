@@ -107,7 +107,7 @@ class Withdrawals(unittest.TestCase):
         client = self.client(SETUP["direct"])
         for seq in (1, None):
             self.deposit(70)
-            payment = self.wallet | {"amount": 70, "request_id": f"pay-{seq}"}
+            payment: dict[str, Any] = self.wallet | {"amount": 70, "request_id": f"pay-{seq}"}
             booked = self.send("Withdraw", razz.WithdrawRequest(**payment, expected_seq=seq))
 
             retried = client.withdraw(**payment)

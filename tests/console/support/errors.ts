@@ -1,7 +1,8 @@
 // A proxy between a console and its dealer that edits the dealer's errors.
 
 import { once } from "node:events";
-import { connect, createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from "node:http2";
+import { connect, createServer } from "node:http2";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import type { Values } from "./http.js";
@@ -68,7 +69,7 @@ function edited(headers: IncomingHttpHeaders, edit: Edit): OutgoingHttpHeaders {
 /** Starts another console of the room behind such a proxy, and returns its URL. Each call first awaits `before`. */
 export async function consoleWith(room: Room, edit: Edit, before?: (path: string) => unknown): Promise<string> {
   const dealer = connect(`http://${room.address}`);
-  const proxy = createServer().on("stream", async (stream, headers) => {
+  const proxy = createServer().on("stream", async (stream: ServerHttp2Stream, headers) => {
     await before?.(String(headers[":path"]));
     const call = stream.pipe(dealer.request(headers));
     call.on("error", () => stream.destroy());

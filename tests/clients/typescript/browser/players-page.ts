@@ -140,7 +140,7 @@ assert.deepEqual(faults, []);
 for (const one of all) checkWords(one, one.key);
 const warned = new Set(all.flatMap(({ warnings }) => warnings.map(({ name }) => name)));
 assert.deepEqual(warned, new Set(Object.keys(WARNINGS)), "each warning has a case");
-for (const words of ["Proved: this hand was voided", "gave up the hand", "away is only the house's word"]) {
+for (const words of ["Proved: this hand was voided", "gave up the hand", "leaving. That is only the house's word"]) {
   assert(all.some(({ answer }) => answer.includes(words)), words);
 }
 const marked = all.find(({ text }) => text.includes('<img src=x> "Al"\\u{200f}!'));
