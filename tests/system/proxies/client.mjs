@@ -73,18 +73,27 @@ async function* readEvents(schema, { body }) {
 export class Client {
   static #open = [];
 
-  /** Over HTTP/1.1, a client can make only one call. */
-  static async connect({ port, hasTls }, { token = PLATFORM_TOKEN, protocol = "json", isHttp1 = false } = {}) {
-    const target = { host: "127.0.0.1", port };
-    const ALPNProtocols = [isHttp1 ? "http/1.1" : "h2"];
-    const socket = hasTls ? tls.connect({ ...target, ...TRUST, ALPNProtocols }) : net.connect(target);
-    await once(socket, hasTls ? "secureConnect" : "connect");
+  /**
+   * Over HTTP/1.1, a client can make only one call, and connects then. Node.js refuses an open socket that has unread
+   * bytes, such as a proxy's TLS session tickets.
+   */
+  static async connect(address, { token = PLATFORM_TOKEN, protocol = "json", isHttp1 = false } = {}) {
+    const client = Object.assign(new Client(), { address, token, protocol });
+    if (isHttp1) return client;
 
-    const url = `${hasTls ? "https" : "http"}://${HOST}`;
-    const session = isHttp1 ? undefined : http2.connect(url, { createConnection: () => socket });
+    await once(client.#openSocket("h2"), address.hasTls ? "secureConnect" : "connect");
+    const url = `${address.hasTls ? "https" : "http"}://${HOST}`;
+    client.session = http2.connect(url, { createConnection: () => client.socket });
     // The calls report a connection's errors.
-    Client.#open.push((session ?? socket).on("error", () => {}));
-    return Object.assign(new Client(), { socket, session, token, protocol });
+    Client.#open.push(client.session.on("error", () => {}));
+    return client;
+  }
+
+  #openSocket(version) {
+    const target = { host: "127.0.0.1", port: this.address.port, ALPNProtocols: [version] };
+    this.socket = this.address.hasTls ? tls.connect({ ...target, ...TRUST }) : net.connect(target);
+    if (version !== "h2") Client.#open.push(this.socket);
+    return this.socket;
   }
 
   static closeAll() {
@@ -99,10 +108,11 @@ export class Client {
   /** Sends an HTTP request. The response's trailers are later added to its headers. */
   send(method, path, headers, payload) {
     return new Promise((resolve, reject) => {
-      assert(!this.socket.destroyed, "the connection is closed");
+      assert(!this.socket?.destroyed, "the connection is closed");
+      const createConnection = () => this.#openSocket("http/1.1");
       const request = this.session
         ? this.session.request({ ":method": method, ":path": path, ...headers })
-        : http.request({ method, path, headers: { host: HOST, ...headers }, createConnection: () => this.socket });
+        : http.request({ method, path, headers: { host: HOST, ...headers }, createConnection });
 
       request.on("error", reject).on("close", () => reject(new Error("closed without a response")));
       request.on("response", (response) => {
