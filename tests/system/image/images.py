@@ -48,7 +48,7 @@ def build_inputs(binary: Path) -> list[Path]:
     words = re.split(r"(?<!\\) ", binary.with_suffix(".d").read_text().strip())[1:]
     paths = [Path(os.path.normpath(word.replace("\\ ", " "))) for word in words]
     checkout = next(path for path in paths if path.match("proto/build.rs")).parents[1]
-    inputs = [path.relative_to(checkout) for path in paths if not path.match("build/razz-dealer-*/out/*")]
+    inputs = [path.relative_to(checkout) for path in paths if not path.match("build/razz-dealer/*/out/*")]
     return inputs + [file.relative_to(CLONE) for folder in inputs for file in (CLONE / folder).rglob("*")]
 
 
