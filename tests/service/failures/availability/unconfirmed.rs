@@ -318,6 +318,8 @@ async fn reads_never_mix_two_servers_after_the_address_has_moved() {
         let reads = join_all((0..BURST).map(|_| store.wallet(&wallet))).await;
         reads.into_iter().flatten().map(|(_, wallet)| wallet.balance).collect()
     };
+    // This dealer could sign a checkpoint that only the old primary has, which would hold the room.
+    room.dealer.signal("KILL");
     // Otherwise the old primary would stall, and the store would look for another server at once.
     run(room.pair.first.url(), "ALTER SYSTEM SET synchronous_standby_names = ''").await;
     run(room.pair.first.url(), "SELECT pg_reload_conf()").await;
