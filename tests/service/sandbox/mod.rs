@@ -116,9 +116,7 @@ impl Sandbox {
         }
         let ended = self.process.finish(TIMEOUT);
         let code = (signal != Some("KILL")).then_some(0);
-        // On a busy machine, any call can be slow.
-        let printed = ended.err.lines().find(|line| !line.contains(" slow call "));
-        assert_eq!((ended.code, printed, self.stdout.next()), (code, None, None), "{signal:?}");
+        assert_eq!((ended.code, &*ended.err, self.stdout.next()), (code, "", None), "{signal:?}");
     }
 }
 
