@@ -12,6 +12,7 @@ use uuid::Uuid;
 use super::details::{CallDetails, PeerAddress, Wait};
 use super::names::SERVER_ERRORS;
 use super::throttle::{LineClass, Topic};
+use crate::world::test_timeouts::slow_call_threshold;
 
 /// A unary call that takes longer is logged.
 const SLOW_CALL: Duration = Duration::from_millis(500);
@@ -88,7 +89,7 @@ impl EndedCall<'_> {
     }
 
     fn is_slow(&self) -> bool {
-        !self.is_stream() && self.took > SLOW_CALL + self.details.intended_wait
+        !self.is_stream() && self.took > slow_call_threshold(SLOW_CALL) + self.details.intended_wait
     }
 
     fn incident(&self) -> Option<Incident> {

@@ -37,6 +37,7 @@ impl Room {
 
         let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--database", &db.dealer_url()]);
         serve.args(["--key-file", &deck_key]).arg("--token-keys").arg(folder.path().join("keys.json")).args(options);
+        support::timeouts::report_slow_calls(&mut serve);
         Room { serve: ServeProcess::spawn(serve), folder, db }
     }
 
