@@ -14,6 +14,16 @@ import { verify } from "./support/verify.js";
 
 const CARDS = ["Ks Qs Js Ts 9s 8s 7s", "Ah 2h 3h 4h 5h 6h 7h"];
 
+/** Changes the hash of one record of a hand, while the dealer is stopped. */
+async function damage(room: Room, handId: string) {
+  await room.dealer.stop();
+  const hand = `hand = x'${handId.replaceAll("-", "")}'`;
+  const sql = `DROP TRIGGER hand_records_stay; UPDATE hand_records SET hash = zeroblob(32) WHERE seq = 2 AND ${hand}`;
+  const script = `import sqlite3; sqlite3.connect("razz.db").executescript("${sql}")`;
+  execFileSync("python3", ["-c", script], { cwd: room.folder });
+  await room.startDealer();
+}
+
 test("a hand is found by its time, and leads to its neighbours", async () => {
   const room = await Room.open({ builtIn: true });
   const [tableId, other] = [await room.table(), await room.table()];
@@ -78,6 +88,25 @@ test("a player exports her hands with her cards and results, and an opened deck 
   await shows(auditor, "#result", "Mucked J-10-9-8-7");
 });
 
+test("an export leaves out a damaged hand, and its name says so", async () => {
+  const room = await Room.open();
+  const [damaged, whole] = [await room.play(await room.table()), await room.play(await room.table())];
+  const tab = await newTab(await room.visitor("auditor"));
+  await damage(room, damaged.handId);
+
+  await tab.goto("/hands");
+  for (const label of ["PHH", "PokerStars text", "CSV"]) assert.match(await download(tab, label), /-incomplete\.\w+$/);
+  const file = await download(tab, "JSON");
+  assert.match(file, /-incomplete\.jsonl$/);
+  assert.deepEqual(all(readFileSync(file, "utf8"), /^.*?"handId":"(.*?)".*$/gm), [whole.handId]);
+
+  await tab.goto(`/hands?table=${whole.tableId}`);
+  assert.doesNotMatch(await download(tab, "JSON"), /incomplete/);
+  await tab.goto(`/export/hand.jsonl?table=${damaged.tableId}`);
+  await shows(tab, "main", `nothing was exported, because these hands cannot be read: ${damaged.handId}`);
+  await expectFault(tab, /503/);
+});
+
 test("an old closed table keeps its name in lists, and the search finds it", async () => {
   const room = await Room.open({ builtIn: true });
   const tableId = await room.table(undefined, { displayName: "Opening night" });
@@ -96,11 +125,7 @@ test("the audit's findings outlast Back and a reload, have a file, and explain a
   const room = await Room.open();
   const { handId } = await room.play(await room.table());
   const tab = await newTab(await room.visitor("auditor"));
-  await room.dealer.stop();
-  const damage = "DROP TRIGGER hand_records_stay; UPDATE hand_records SET hash = zeroblob(32) WHERE seq = 2";
-  const script = `import sqlite3; sqlite3.connect("razz.db").executescript("${damage}")`;
-  execFileSync("python3", ["-c", script], { cwd: room.folder });
-  await room.startDealer();
+  await damage(room, handId);
 
   await tab.goto("/audit");
   await click(tab, "Run the check");

@@ -37,8 +37,7 @@ macro_rules! lists {
                         sheet.add_rows($context, Vec::from_iter(rows), is_complete).await?;
                     }
 
-                    let suffix = if sheet.is_complete { "" } else { "-incomplete" };
-                    let name = format!("{}{suffix}.csv", downloads::name_with_scope($context, $name));
+                    let name = downloads::name_file($context, $name, sheet.is_complete) + ".csv";
                     Ok(http::download_response(&name, "text/csv; charset=utf-8", sheet.text))
                 }.boxed(),)+
                 _ => std::future::ready(Err(http::not_found())).boxed(),

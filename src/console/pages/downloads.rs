@@ -35,7 +35,7 @@ pub fn check_size(text: &str) -> PageResult<()> {
 }
 
 /// Returns the name of a list's file with its currency and period, such as `books-eur-2027-01-01-to-2027-01-31`.
-pub fn name_with_scope(page: &PageContext, list: &str) -> String {
+pub fn name_file(page: &PageContext, list: &str, is_complete: bool) -> String {
     let currency = match (list, page.currency()) {
         ("hands" | "payments" | "tables", _) | ("transfers", "") => "all-currencies",
         ("opened-decks" | "staff-records" | "table-history", _) => "",
@@ -45,7 +45,7 @@ pub fn name_with_scope(page: &PageContext, list: &str) -> String {
     let period = days::describe_period(page).filter(|_| LISTS_WITH_PERIOD.contains(&list));
     let (from, to) = period.unwrap_or_else(|| (None, page.today().to_string()));
 
-    let parts = [list, currency, &from.unwrap_or_default(), "to", &to];
+    let parts = [list, currency, &from.unwrap_or_default(), "to", &to, if is_complete { "" } else { "incomplete" }];
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("-").replace(' ', "T").replace(':', "")
 }
 
@@ -78,17 +78,23 @@ async fn export_hand(page: &PageContext, hand: &pb::Hand, format: ExportFormat) 
     let began = HandId(uuid::Uuid::try_parse(&hand.hand_id).unwrap_or_default().into_bytes()).began_at();
     let [start_time, end_time] = [began, Micros(began.0 + 1000)].map(|time| Some(pb::timestamp(time)));
     let filter = Some(pb::HandFilter { table_id: hand.table_id.clone(), start_time, end_time, ..Default::default() });
-    export_hands(page, filter, viewer_id(page, hand), format).await
+    Ok(export_hands(page, filter, viewer_id(page, hand), format).await?.text)
 }
 
-/// Serves all finished hands that `filter` selects, as the visitor may see them.
+/// Serves all finished hands that `filter` selects, as the visitor may see them. The file's name says if it lacks hands
+/// that cannot be read.
 pub async fn serve_list(page: &PageContext, filter: pb::HandFilter, file: &str) -> PageResult {
     let export = EXPORTS.iter().find(|export| export.file == file).ok_or_else(http::not_found)?;
     let as_player = if filter.player_id == page.player() { page.impersonated_player_id() } else { String::new() };
 
-    let text = export_hands(page, Some(filter), as_player, export.format).await?;
-    let name = file.replacen("hand", &format!("export-of-{}", name_with_scope(page, "hands")), 1);
+    let ExportedHands { text, is_complete } = export_hands(page, Some(filter), as_player, export.format).await?;
+    let name = file.replacen("hand", &format!("export-of-{}", name_file(page, "hands", is_complete)), 1);
     Ok(http::download_response(&name, "application/octet-stream", text))
+}
+
+struct ExportedHands {
+    text: String,
+    is_complete: bool,
 }
 
 async fn export_hands(
@@ -96,18 +102,39 @@ async fn export_hands(
     filter: Option<pb::HandFilter>,
     as_player: String,
     format: ExportFormat,
-) -> PageResult<String> {
+) -> PageResult<ExportedHands> {
     let request = pb::ExportHandsRequest { format: format.into(), filter, as_player, ..Default::default() };
 
     let mut parts = call!(page, histories.export_hands(request))?;
     let mut text = String::new();
     let mut hands = 0;
-    while let Some(part) = with_timeout("export_hands", parts.message()).await? {
-        text.push_str(&part.text);
-        hands += part.hand_count;
-        check_size(&text)?;
-    }
+    let unreadable = loop {
+        match with_timeout("export_hands", parts.message()).await {
+            Ok(Some(part)) => {
+                text.push_str(&part.text);
+                hands += part.hand_count;
+                check_size(&text)?;
+            }
+            Ok(None) => break None,
+            // An error that lists hands comes after all the other hands. Any other one may have cut the export short.
+            Err(problem) if problem.metadata_value("hand_ids").is_some() => break Some(problem),
+            Err(problem) => return Err(problem),
+        }
+    };
 
-    let why = "there is nothing to export for you: a hand must be over, and only JSON and CSV have voided hands";
-    if hands > 0 { Ok(text) } else { Err(Problem::new(ProblemKind::NotFound, why)) }
+    match unreadable {
+        _ if hands > 0 => Ok(ExportedHands { text, is_complete: unreadable.is_none() }),
+        Some(problem) => {
+            let ids = problem.metadata_value("hand_ids").unwrap_or_default().replace(',', ", ");
+            Err(Problem {
+                message: format!("nothing was exported, because these hands cannot be read: {ids}"),
+                ..problem
+            })
+        }
+        None => {
+            let why =
+                "there is nothing to export for you: a hand must be over, and only JSON and CSV have voided hands";
+            Err(Problem::new(ProblemKind::NotFound, why))
+        }
+    }
 }
