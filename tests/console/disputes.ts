@@ -172,7 +172,7 @@ test("the players' page is green only with her own cards, and explains a removal
     await verify(tab, path, verdict);
 
     assert.match(present(await tab.getAttribute(".verdict", "class")), new RegExp(tone));
-    assert.doesNotMatch(await tab.innerText("main"), /was timed out|Timed out/);
+    assert.doesNotMatch(await tab.innerText("main"), /timed out/i);
   }
 
   await tab.fill("#key", room.verifierKey.replace(/.$/, (last) => (last === "A" ? "B" : "A")));

@@ -53,7 +53,8 @@ function drawCard({ seat, isUp }, card) {
 /** Describes how the hand ended for a player who got no chips from it. @param {Hand} hand @param {Player} player */
 function fateOf({ events }, { seat, won, isLive }) {
   if (won) return `had won ${amountText(won)}`;
-  if (timeOutsOf(events, seat).some(({ action }) => action.folded || action.handMucked)) return "timed out";
+  const forcedOut = timeOutsOf(events, seat).find(({ action }) => action.folded || action.handMucked);
+  if (forcedOut) return forcedOut.away ? "away or leaving" : "timed out";
   if (!isLive) return "folded";
   return events.some((event) => event.handMucked?.seat === seat) ? "mucked" : "";
 }
