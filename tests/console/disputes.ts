@@ -52,6 +52,14 @@ test("a hand is found by its time, and leads to its neighbours", async () => {
     await shows(tab, "#hands", expected);
   }
 
+  // A period of several days drops the time of day, whether that was sent or only typed.
+  for (const path of ["/hands?at=21:07", "/hands"]) {
+    await tab.goto(path);
+    if (path === "/hands") await tab.getByLabel("At about").fill("21:07");
+    await follow(tab, "Last month");
+    await shows(tab, "#hands", /No hands/);
+  }
+
   await tab.goto(`/hands/${first.handId}`);
   const steps = [["Next hand", "Hand 2 at"], ["Next hand", "Hand 3 at"], ["Previous hand", "Hand 2 at"]];
   for (const [button, expected] of [...steps, ["Previous hand", "Hand 1 at"], ["Previous hand", "no earlier hand"]]) {

@@ -17,8 +17,10 @@ currency?.addEventListener("change", () => {
 form.addEventListener("input", () => {
   for (const link of document.getElementById("periods")?.querySelectorAll("a") ?? []) {
     const url = new URL(link.href);
+    const isOneDay = url.searchParams.get("from") === url.searchParams.get("to");
+    const dropped = isOneDay ? ["from", "to"] : ["from", "to", "at"];
     for (const [name, value] of new FormData(form)) {
-      if (name !== "from" && name !== "to") url.searchParams.set(name, String(value));
+      if (!dropped.includes(name)) url.searchParams.set(name, String(value));
     }
     link.href = url.href;
   }

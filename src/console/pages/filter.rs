@@ -70,7 +70,8 @@ fn render_currency_list(page: &PageContext, label: &str) -> Markup {
     }
 }
 
-/// Renders a link for each usual period. The links keep the filter's other parameters, but no page token.
+/// Renders a link for each usual period. The links keep the filter's other parameters, but no page token, and a time of
+/// day only for a single day.
 fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
     let others = names.iter().filter(|name| !is_day(name)).map(|name| (*name, page.params.get_for_link(name)));
     let others: Vec<_> = others.collect();
@@ -79,7 +80,8 @@ fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
         p.buttons id="periods" {
             @for (label, days) in days::usual_periods(page.today()) {
                 @let [from, to] = days.map(|day| day.to_string());
-                @let query = [&others[..], &[("from", from.as_str()), ("to", to.as_str())]].concat();
+                @let kept = others.iter().copied().filter(|(name, _)| *name != "at" || from == to);
+                @let query: Vec<_> = kept.chain([("from", from.as_str()), ("to", to.as_str())]).collect();
                 a.button href=(http::url(&page.path, &query)) { (label) }
             }
         }
