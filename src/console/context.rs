@@ -33,7 +33,8 @@ pub(super) struct PageContext {
     pub path: String,
     /// The query parameters of a GET, or the form fields of a POST.
     pub params: Params,
-    /// The named currency that the visitor last chose from a list, or an empty string. `filter.js` sets its cookie.
+    /// The label of the currency that the visitor last chose from a list, or an empty string. `filter.js` sets its
+    /// cookie.
     pub remembered_currency: String,
     /// The currencies that this page offers, if it shows one at a time.
     pub currencies: CurrencyList,
@@ -41,7 +42,7 @@ pub(super) struct PageContext {
     lease: Lease,
 }
 
-/// The currencies that a room or a player uses. Those with most wallets come first.
+/// The currencies that a room or a player uses. The most used come first.
 #[derive(Clone, Default)]
 pub(super) struct CurrencyList {
     pub names: Vec<String>,
@@ -55,9 +56,14 @@ impl CurrencyList {
     }
 
     /// Returns the currency to begin with, if the address names none.
-    pub fn choose<'a>(&'a self, remembered: &'a str) -> &'a str {
-        let is_usable = !remembered.is_empty() && (self.is_partial || self.names.iter().any(|name| name == remembered));
-        if is_usable { remembered } else { self.names.first().map_or("", String::as_str) }
+    pub fn choose<'a>(&'a self, remembered_label: &'a str) -> &'a str {
+        let remembered = if remembered_label == DEFAULT_CURRENCY { "" } else { remembered_label };
+        let is_offered = self.is_partial || self.names.iter().any(|name| name == remembered);
+        if !remembered_label.is_empty() && is_offered {
+            remembered
+        } else {
+            self.names.first().map_or("", String::as_str)
+        }
     }
 }
 
@@ -74,7 +80,8 @@ impl PageContext {
         let id = uuid::Builder::from_random_bytes(random).into_uuid().to_string();
         let lease = console.pool.lease(token)?;
         let token = token.map(str::to_owned);
-        let remembered = guard::read_cookies(request, "razz_currency").find(|name| Currency::new(name).is_some());
+        let is_label = |label: &&str| *label == DEFAULT_CURRENCY || Currency::new(label).is_some();
+        let remembered = guard::read_cookies(request, "razz_currency").find(is_label);
         let remembered_currency = remembered.unwrap_or_default().to_owned();
         let currencies = CurrencyList::default();
         Ok(PageContext { console, caller, id, path, params, remembered_currency, currencies, token, lease })

@@ -28,7 +28,7 @@ impl Suggestions {
             let currencies = CurrencyList { is_partial: true, ..CurrencyList::default() };
             return Suggestions { currencies, has_currencies: true, ..Suggestions::default() };
         };
-        let currencies = rank_currencies(&page, list_currencies_of_tables(context).await);
+        let currencies = rank_currencies(&page, list_currencies_of_tables(context).await, |_| 1);
         let has_currencies = currencies.may_have_named()
             || ["currency", "settings.currency"].iter().any(|name| context.params.has(name));
 
@@ -47,7 +47,8 @@ pub(super) async fn list_currencies(context: &PageContext, player: &str) -> Curr
         && let Some(page) = list_wallets(context, player).await
         && !page.wallets.is_empty()
     {
-        return rank_currencies(&page, Vec::new());
+        // A player has one wallet in each currency, so the number of its transfers decides.
+        return rank_currencies(&page, Vec::new(), |wallet| wallet.seq.into());
     }
     Suggestions::load(context).await.currencies
 }
@@ -69,14 +70,19 @@ async fn list_currencies_of_tables(page: &PageContext) -> Vec<String> {
     tables.into_iter().filter_map(|table| Some(table.settings?.currency)).collect()
 }
 
-fn rank_currencies(page: &pb::ListWalletsResponse, of_tables: Vec<String>) -> CurrencyList {
-    let mut wallet_counts: BTreeMap<String, usize> = of_tables.into_iter().map(|name| (name, 0)).collect();
+/// Orders the currencies by the total weight of their wallets.
+fn rank_currencies(
+    page: &pb::ListWalletsResponse,
+    of_tables: Vec<String>,
+    weight: fn(&pb::Wallet) -> i64,
+) -> CurrencyList {
+    let mut totals: BTreeMap<String, i64> = of_tables.into_iter().map(|name| (name, 0)).collect();
     for wallet in &page.wallets {
-        *wallet_counts.entry(wallet.currency.clone()).or_default() += 1;
+        *totals.entry(wallet.currency.clone()).or_default() += weight(wallet);
     }
 
-    let mut ranked = Vec::from_iter(wallet_counts);
-    ranked.sort_by_key(|(_, count)| Reverse(*count));
+    let mut ranked = Vec::from_iter(totals);
+    ranked.sort_by_key(|(_, total)| Reverse(*total));
     let names = ranked.into_iter().map(|(name, _)| name).collect();
     CurrencyList { names, is_partial: !page.next_page_token.is_empty() }
 }

@@ -47,6 +47,10 @@ test("a chosen currency is remembered, but links and files keep their own", asyn
   await tab.selectOption("#filter select", "(default)");
   await follow(tab, "Show");
   await shows(tab, "#results", "Nobody has played in the default currency");
+  for (const path of ["/do/deposit", "/books", "/results"]) {
+    await tab.goto(path);
+    assert.match(await tab.getByLabel("Currency").inputValue(), /^(\(default\))?$/, path);
+  }
   await tab.selectOption("#filter select", "eur");
   await follow(tab, "Show");
   await inspect(tab, "currency-list");
@@ -83,6 +87,36 @@ test("one wallet in the default currency does not hide the room's usual one, and
   await shows(tab, "h1", /eve\s+\(default\)/);
   await tab.goto("/players?currency=(default)");
   await shows(tab, "main table", /eve\s+\(default\)/);
+});
+
+test("a player's pages begin with the currency that she uses most", async () => {
+  const { room, tab } = await openEuroRoom();
+  for (const currency of ["", "chf"]) await room.api.deposit({ playerId: "ann", amount: 7000n, currency });
+
+  for (const path of ["/player?id=ann", "/pair?a=ann&b=bob", "/statement?id=ann"]) {
+    await tab.goto(path);
+
+    assert.match(await tab.innerText("main"), /ann\s+eur|, in eur\./, path);
+    assert.doesNotMatch(await tab.innerText("main"), EMPTY, path);
+  }
+});
+
+test("a new game is in the room's currency, and asks before it adds another", async () => {
+  const { room, tab } = await openEuroRoom();
+  await tab.goto("/do/new-game");
+  await submit(tab, { Players: "cy", Currency: "" }, "Continue");
+  await shows(tab, "main", "The currency (default) is new here");
+
+  await tab.goto("/do/new-game");
+  await submit(tab, { Players: "cy" }, "Continue");
+  await follow(tab, "Start the game");
+
+  const { wallets } = await room.api.listWallets({ playerId: "cy", allCurrencies: true });
+  assert.deepEqual(wallets.map(({ currency, balance }) => [currency, balance]), [["eur", 3000n]]);
+  assert.equal((await room.api.listTables({ currency: "eur" })).tables.length, 2);
+  await tab.goto("/do/new-game");
+  await submit(tab, { Players: "cy" }, "Continue");
+  await shows(tab, "main", "is still open for some of these players");
 });
 
 test("a new currency needs a confirmation", async () => {

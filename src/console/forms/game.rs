@@ -17,6 +17,7 @@ use crate::pb;
 
 const NAME: &str = "settings.display_name";
 const STAKES: &str = "settings.stakes.small_bet";
+const CURRENCY: &str = "settings.currency";
 /// The maximum starting stack. Together with `MAX_REBUYS`, it keeps a deposit far below a wallet's maximum balance.
 const MAX_CHIPS: i64 = 1_000_000_000;
 const MAX_REBUYS: i64 = 100;
@@ -47,6 +48,7 @@ pub const START: Form = Form {
             FieldKind::Number,
             "How often each can take as many again without asking you.",
         ),
+        Field::optional(CURRENCY, "Currency", FieldKind::Currency, "Empty: the default currency."),
         Field::optional(NAME, "Name", FieldKind::Text, "Of the table."),
     ],
     needs_confirmation: true,
@@ -76,7 +78,6 @@ pub fn add_game_preview(values: &Params, details: &mut SubjectDetails) {
     match parse_game(values) {
         Ok(game) if values.has("request_id") && !values.has("stage") => {
             details.facts.push(("Deposit for each player", widgets::amount(game.deposit)));
-            details.name_default_currency();
         }
         game => details.problem = game.err(),
     }
@@ -86,7 +87,8 @@ pub fn add_game_preview(values: &Params, details: &mut SubjectDetails) {
 /// second game by accident, because the host's link leads to this form even in the middle of a game.
 pub async fn duplicate_game_warning(page: &PageContext) -> Option<Markup> {
     let players = parse_players(page.params.get("players")).ok()?;
-    let newest = call!(page, tables.list_tables(pb::ListTablesRequest::default())).ok()?.tables;
+    let request = pb::ListTablesRequest { all_currencies: true, ..Default::default() };
+    let newest = call!(page, tables.list_tables(request)).ok()?.tables;
     let table = newest.iter().find(|table| {
         let guests = table.settings.as_ref().and_then(|settings| settings.guests.as_ref());
         let is_theirs = guests.is_some_and(|guests| guests.player_ids.iter().any(|guest| players.contains(guest)));
@@ -151,6 +153,7 @@ async fn start_game(page: &PageContext) -> PageResult {
         max_buy_in: game.chips,
         time_to_act: Some(TIME_TO_ACT),
         deal_after: Some(DEAL_AFTER),
+        currency: page.param(CURRENCY),
         self_service: true,
         guests: Some(pb::Guests { player_ids: game.players.clone() }),
         ..Default::default()
@@ -161,6 +164,7 @@ async fn start_game(page: &PageContext) -> PageResult {
         let request = pb::DepositRequest {
             player_id: player.clone(),
             amount: game.deposit,
+            currency: page.param(CURRENCY),
             // The table's ID is the form's request ID.
             request_id: table_id.clone(),
             reference: "New game".to_owned(),
