@@ -1,6 +1,7 @@
 //! Forms that send commands to the dealer. A form gets its request ID when it is first shown, and keeps it through the
 //! confirmation page and any errors. A double click, a reload or a retry therefore never repeats a command.
 
+mod balance;
 mod caps;
 mod currency;
 mod form;
@@ -118,13 +119,25 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
             if stage == "edit" || details.problem.is_some() {
                 return Ok(render::input_page(page, form, &details, values, details.problem.as_ref()));
             }
-            let warnings = html! {
-                @if let Some(repeat) = repeat::warn_of_equal_payment(page, form).await { p.notice.warn { (repeat) } }
-                @if let Some(it) = currency::ask_about_new_currency(page, form, &details.suggestions).await { (it) }
-            };
-            Ok(render::confirmation_page(page, form, &details, values, &warnings))
+            Ok(ask_for_confirmation(page, form, details).await)
         }
     }
+}
+
+/// Shows the confirmation, or the form again if a wallet does not cover its amount.
+async fn ask_for_confirmation(page: &PageContext, form: &Form, mut details: subject::SubjectDetails) -> http::Response {
+    let equal_payment = repeat::warn_of_equal_payment(page, form).await;
+    if let Some(problem) = balance::find_shortfall(page, form, &details).await {
+        // The equal payment may be why the chips are gone.
+        details.warning = equal_payment.or(details.warning);
+        return render::input_page(page, form, &details, &page.params, Some(&problem));
+    }
+
+    let warnings = html! {
+        @if let Some(warning) = equal_payment { p.notice.warn { (warning) } }
+        @if let Some(it) = currency::ask_about_new_currency(page, form, &details.suggestions).await { (it) }
+    };
+    render::confirmation_page(page, form, &details, &page.params, &warnings)
 }
 
 /// Shows the review's question, or runs the form at once if there is nothing to ask.

@@ -43,6 +43,10 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
         return Err(validation_error(&[(settings::CAPS, &gap)]));
     }
 
+    if changed_paths.contains(&"stakes") {
+        check_forced_bets(new_settings.stakes.unwrap_or_default())?;
+    }
+
     if let Some(current) = &table.settings
         && table.seated > 0
         && !page.has_role(Role::Platform)
@@ -80,6 +84,15 @@ pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) 
             @if is_cash { (render_sit_out_offer()) }
         }
     }))
+}
+
+/// Refuses an ante or a bring-in that lower stakes have made too large (R7), so that no question offers to keep it.
+fn check_forced_bets(stakes: pb::Stakes) -> PageResult<()> {
+    let why = format!("expected less than the small bet, {}, or nothing", format::number(stakes.small_bet));
+    let amounts = [("settings.stakes.ante", stakes.ante()), ("settings.stakes.bring_in", stakes.bring_in)];
+    let too_large: Vec<_> =
+        amounts.iter().filter(|(_, amount)| *amount >= stakes.small_bet).map(|(field, _)| (*field, &*why)).collect();
+    if too_large.is_empty() { Ok(()) } else { Err(validation_error(&too_large)) }
 }
 
 /// Describes the stakes and the rake that the dealer would accept, but that a room rarely means.

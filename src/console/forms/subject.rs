@@ -37,11 +37,9 @@ pub struct SubjectDetails {
 }
 
 impl SubjectDetails {
-    /// Adds the default currency to the facts, if the room has others too.
-    pub fn name_default_currency(&mut self) {
-        if self.suggestions.has_currencies {
-            self.facts.push(("Currency", widgets::plain_text(DEFAULT_CURRENCY)));
-        }
+    /// Returns the currency of the table, or that of the form if there is no table.
+    pub fn currency(&self, page: &PageContext) -> String {
+        self.settings.as_ref().map_or_else(|| page.param("currency"), |table| table.currency.clone())
     }
 }
 
@@ -61,8 +59,8 @@ pub async fn load_details(page: &PageContext, form: &Form) -> PageResult<Subject
         details.suggestions = Suggestions::load(page).await;
         details.suggestions.players.retain(|id| id != HOUSE || form.method == "Withdraw");
     }
-    if moves_default_chips {
-        details.name_default_currency();
+    if moves_default_chips && details.suggestions.has_currencies {
+        details.facts.push(("Currency", widgets::plain_text(DEFAULT_CURRENCY)));
     }
     Ok(details)
 }
@@ -151,15 +149,14 @@ async fn look_up_table(page: &PageContext, id: &str) -> PageResult<SubjectDetail
     })
 }
 
-/// Adds the player's balance to `details`. The balance is in the table's currency, or in the form's currency if there
-/// is no table.
+/// Adds the player's balance to `details`.
 async fn with_wallet_balance(page: &PageContext, mut details: SubjectDetails) -> SubjectDetails {
     let player_id = form_player_id(page);
     if player_id.is_empty() {
         return details;
     }
 
-    let currency = details.settings.as_ref().map_or_else(|| page.param("currency"), |table| table.currency.clone());
+    let currency = details.currency(page);
     let currency_in_words = match currency.as_str() {
         "" => "the default currency".to_owned(),
         name => format!("the currency {name}"),

@@ -1,8 +1,11 @@
 //! Forms that move chips into and out of wallets.
 
+use super::balance::refuse_amount;
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result};
+use crate::client::Problem;
 use crate::console::context::PageContext;
 use crate::console::http::{PageResult, Response, redirect};
+use crate::ledger::HOUSE;
 use crate::pb::{self, TransferType};
 
 /// How often a withdrawal is tried. Each failure means that another transfer of the same wallet was booked first.
@@ -100,7 +103,16 @@ async fn pay_from_house(page: &PageContext, kind: TransferType) -> PageResult {
         ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::PayFromHouseRequest { player_id, amount, request_id, r#type: kind.into(), currency, reference };
-    Ok(redirect_to_wallet(page, call!(page, wallets.pay_from_house(request))?.wallet))
+    let paid = call!(page, wallets.pay_from_house(request)).map_err(name_house_as_payer)?;
+    Ok(redirect_to_wallet(page, paid.wallet))
+}
+
+/// The form shows the player's wallet, so a refusal must say that it is about the house's.
+fn name_house_as_payer(problem: Problem) -> Problem {
+    match problem.metadata_value("balance").and_then(|balance| balance.parse().ok()) {
+        Some(balance) if problem.reason == "BALANCE_TOO_LOW" => refuse_amount("amount", HOUSE, balance),
+        _ => problem,
+    }
 }
 
 async fn collect_rake(page: &PageContext) -> PageResult {

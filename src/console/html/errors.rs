@@ -145,10 +145,9 @@ pub fn explain(problem: &Problem) -> String {
 /// Returns an explanation that includes values from the error's metadata, or `None` if the metadata lacks them.
 fn explain_with_metadata(problem: &Problem) -> Option<String> {
     let number = |key: &str| problem.metadata_value(key)?.parse::<i64>().ok();
-    let chips = |amount| format::count_with_noun(amount, "chip");
 
     Some(match problem.reason.as_str() {
-        "BALANCE_TOO_LOW" => format!("That is more than the wallet holds. It has {}.", chips(number("balance")?)),
+        "BALANCE_TOO_LOW" => explain_low_balance("the wallet", number("balance")?),
         "ALREADY_SEATED" => format!("The player already has seat {}.", number("seat")?),
         "HAND_NUMBER_WRONG" => format!("The next hand is number {}. Reload the page.", number("nextHandNumber")?),
         "NOT_ALLOWED" => {
@@ -161,6 +160,10 @@ fn explain_with_metadata(problem: &Problem) -> Option<String> {
         "BUY_IN_OUT_OF_RANGE" => explain_buy_in_range(number("min")?, number("max"), number("maxAmount")),
         _ => return None,
     })
+}
+
+pub fn explain_low_balance(wallet: &str, balance: i64) -> String {
+    format!("That is more than {wallet} holds. It has {}.", format::count_with_noun(balance, "chip"))
 }
 
 fn explain_buy_in_range(min: i64, max: Option<i64>, max_to_add: Option<i64>) -> String {
