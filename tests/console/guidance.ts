@@ -76,6 +76,20 @@ test("a player who leaves in mid-hand can stay, and a closed table says so", asy
   await shows(ann, "#actions", "This table is closed. You have a seat at Cellar.");
 });
 
+test("a player whom staff remove in mid-hand reads that she leaves, and plays on", async () => {
+  const room = await Room.sandbox();
+  const tableId = await room.table();
+  const ann = await newTab(await room.visitor("ann"));
+  await room.act(await room.script(tableId, CARDS));
+  await watch(ann, tableId);
+  await shows(ann, "#actions", "Waiting for the others.");
+
+  await room.api.leaveSeat({ tableId, playerId: "ann", playOn: true });
+
+  await shows(ann, "#actions", /^You leave after this hand.\s+Check\/fold/);
+  await checkAllWindows(ann, "removed");
+});
+
 test("her turn has no link above its buttons on a phone, is close to the keyboard, and explains a loss", async () => {
   const room = await Room.sandbox();
   const [tableId, ann] = [await room.table(), await newTab(await room.visitor("ann"))];

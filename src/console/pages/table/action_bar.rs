@@ -35,9 +35,12 @@ pub fn render(
         && let Some(dealt) = hand.players.iter().find(|player| player.player_id == page.player())
         && hand.turn.is_some()
         && dealt.status() == pb::HandPlayerStatus::In
-        && own.is_some_and(|own| !own.away())
+        && let Some(own) = own.filter(|own| !own.away())
     {
-        return pre_action_buttons(table, hand, dealt, has_timed_out);
+        let prompt = html! {
+            span.prompt.urgent[has_timed_out] { @if has_timed_out { (TIMED_OUT) } (waiting_text(own)) }
+        };
+        return html! { (prompt) (pre_action_buttons(table, hand, dealt)) };
     }
 
     let content = status_and_table_buttons(page, table, settings, offer, other_table, has_timed_out);
@@ -170,11 +173,10 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
 
 /// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
 /// `advance.js`. The fold and call buttons are in the same positions as during the turn.
-fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer, has_timed_out: bool) -> Markup {
+fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
 
     html! {
-        span.prompt.urgent[has_timed_out] { @if has_timed_out { (TIMED_OUT) } "Waiting for the others." }
         div.moves.three data-round=(betting_round_key(hand, own.seat)) data-price=(bet_to_match(hand)) {
             @if own.stack > 0 && !felt::has_showdown(hand) {
                 button.quit type="button" data-advance="fold" { "Check/fold" }
@@ -238,7 +240,7 @@ fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettin
             "You are sitting out. Sit in to get cards."
         }
         (Some(_), Some(hand)) if page.plays_in(hand) && hand.cut.is_some() => "Waiting for the cuts.",
-        (Some(_), Some(hand)) if page.plays_in(hand) => "Waiting for the others.",
+        (Some(own), Some(hand)) if page.plays_in(hand) => waiting_text(own),
         (Some(own), _) if own.chips == 0 => "You have no chips left.",
         (_, None) if !has_two_players(table) => return too_few_players_text(table),
         (Some(_), _) => halt_reason(table).unwrap_or("You are in the next hand."),
@@ -246,6 +248,11 @@ fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettin
         (None, _) => "You are watching.",
     }
     .to_owned()
+}
+
+/// A player whom staff have removed plays the hand to its end, and has had no other notice.
+const fn waiting_text(own: &pb::TablePlayer) -> &'static str {
+    if own.leaving { "You leave after this hand." } else { "Waiting for the others." }
 }
 
 fn too_few_players_text(table: &pb::Table) -> String {
