@@ -119,7 +119,8 @@ test("her turn has no link above its buttons on a phone, is close to the keyboar
 test("with seven pots, each winner has one sentence, and the largest win is first", async () => {
   const room = await Room.sandbox();
   const stacks = { ann: 10, bob: 15, cat: 20, dan: 25, eve: 30, fay: 35, gus: 300, hal: 300 };
-  const tableId = await room.table(stacks, { rake: { none: true } });
+  const lengthen = ([name, chips]: [string, number]) => [name === "ann" ? name : `${name}_from_berlin`, chips];
+  const tableId = await room.table(Object.fromEntries(Object.entries(stacks).map(lengthen)), { rake: { none: true } });
   const script = ["2s 3s 4s 5s Ks Kh", "2h 3h 4h 7h Qs Qh", "2d 3d 4d 7d Js Jh", "2c 8s 9s Ts Kd 8h"];
   script.push("3c 8d 9h Th Qd 9d", "4c 8c 9c Td Jd Tc", "5h 5d 6s 6h Kc Qc", "5c 6c 6d 7s 7c As");
   await room.finish(await room.script(tableId, script, "Ac"), () => WILD);
@@ -127,11 +128,19 @@ test("with seven pots, each winner has one sentence, and the largest win is firs
   await ann.setViewportSize({ width: 1366, height: 768 });
   await watch(ann, tableId);
 
-  await shows(ann, "#winners", /^Hand 1: gus wins 530 with .* cat wins 47 with /);
+  await shows(ann, "#winners", /^Hand 1: gus_from_berlin wins 530 with .* cat_from_berlin wins 47\./);
   const wins = [...(await ann.innerText("#winners")).matchAll(/(\w+) wins (\d+)/g)];
   const amounts = wins.map(([, , amount]) => Number(amount));
   assert.equal(new Set(wins.map(([, name]) => name)).size, await ann.locator(".winner").count());
   assert.deepEqual(amounts, [...amounts].sort((one, other) => other - one));
-  assert(await ann.$eval("#winners", (it) => it.scrollHeight <= it.clientHeight + 1), "the result is cut off");
+  for (const size of [{ width: 1280, height: 600 }, { width: 1366, height: 768 }]) {
+    await ann.setViewportSize(size);
+    assert(await ann.$eval("#winners", (it) => it.scrollHeight <= it.clientHeight + 1), "the result is cut off");
+  }
+  const isOnTop = (chips: Element) => {
+    const { x, y, width, height } = chips.getBoundingClientRect();
+    return chips.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+  };
+  assert(await ann.$eval(".won .chips", isOnTop), "the winner's chips are covered");
   await checkAllWindows(ann, "seven-pots");
 });

@@ -9,8 +9,9 @@ use super::{cards, links, widgets};
 use crate::console::context::PageContext;
 use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 
-/// With more winners, the sentences fit below the table only if they do not name the pots.
-const MAX_WINNERS_WITH_POTS: usize = 3;
+/// With more winners, the sentences fit below the table only if they name no pot, and only the first names a low. The
+/// seats show the other lows.
+const MAX_DETAILED_WINS: usize = 3;
 
 /// Renders the outcome of a hand, or nothing while the hand is being played.
 pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
@@ -32,20 +33,26 @@ pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
 fn describe_wins(hand: &pb::Hand, shows_id: bool) -> Markup {
     let mut winners: Vec<_> = hand.players.iter().filter(|player| pots_won_by(hand, player).next().is_some()).collect();
     if hand.pots.len() == 1 {
-        return describe_win(&winners, "", shows_id);
+        return html! { (describe_win(&winners, shows_id)) (describe_reason(&winners)) "." };
     }
 
     winners.sort_by_key(|winner| Reverse(winner.won));
+    let has_details = winners.len() <= MAX_DETAILED_WINS;
     html! {
-        @for winner in &winners {
-            @let pots = match pots_won_by(hand, winner).collect::<Vec<_>>()[..] {
-                _ if winners.len() > MAX_WINNERS_WITH_POTS => String::new(),
-                [0] => " from the main pot".to_owned(),
-                [index] => format!(" from side pot {index}"),
-                ref several => format!(" from {} pots", several.len()),
-            };
-            (describe_win(&[*winner], &pots, shows_id))
+        @for (place, &winner) in winners.iter().enumerate() {
+            (describe_win(&[winner], shows_id))
+            @if has_details { (describe_pots(hand, winner)) }
+            @if has_details || place == 0 { (describe_reason(&[winner])) }
+            "."
         }
+    }
+}
+
+fn describe_pots(hand: &pb::Hand, winner: &pb::HandPlayer) -> String {
+    match pots_won_by(hand, winner).collect::<Vec<_>>()[..] {
+        [0] => " from the main pot".to_owned(),
+        [index] => format!(" from side pot {index}"),
+        ref several => format!(" from {} pots", several.len()),
     }
 }
 
@@ -54,10 +61,7 @@ fn pots_won_by(hand: &pb::Hand, player: &pb::HandPlayer) -> impl Iterator<Item =
     (0..hand.pots.len()).filter(|index| hand.pots[*index].winners.iter().any(|share| share.seat == player.seat))
 }
 
-fn describe_win(winners: &[&pb::HandPlayer], source: &str, shows_id: bool) -> Markup {
-    // Use only hands that were shown, because the API sends a winner their own low even if they did not show it.
-    let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
-
+fn describe_win(winners: &[&pb::HandPlayer], shows_id: bool) -> Markup {
     html! {
         @for (place, winner) in winners.iter().enumerate() {
             @if place == 0 { " " } @else if place + 1 == winners.len() { " and " } @else { ", " }
@@ -67,9 +71,14 @@ fn describe_win(winners: &[&pb::HandPlayer], source: &str, shows_id: bool) -> Ma
             }
         }
         @if winners.len() > 1 { " split " } @else { " wins " }
-        (number(winners.iter().map(|winner| winner.won).sum())) (source)
-        @if let Some(low) = low { " with " b.low { (low) } "." } @else { ", because the others folded." }
+        (number(winners.iter().map(|winner| winner.won).sum()))
     }
+}
+
+fn describe_reason(winners: &[&pb::HandPlayer]) -> Markup {
+    // Use only hands that were shown, because the API sends a winner their own low even if they did not show it.
+    let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
+    html! { @if let Some(low) = low { " with " b.low { (low) } } @else { ", because the others folded" } }
 }
 
 /// Renders each player's cards, low and result, as far as `hand` shows them.
