@@ -100,7 +100,6 @@ test("a host runs a club through every form, without the role platform", async (
   assert.deepEqual((await table()).players.map((player) => player.playerId), ["bob"]);
   for (const label of ["Collect rake", "Collect the rake", "Withdraw"]) await follow(tab, label);
   await submit(tab, { Amount: String(rake + 1n) }, "Continue");
-  await follow(tab, "Withdraw");
   await refuses("Amount", new RegExp(String(rake)));
   await submit(tab, { Amount: String(rake) }, "Continue");
   for (const label of ["Withdraw", "Kitchen", "Close", "Close the table", "Room"]) await follow(tab, label);

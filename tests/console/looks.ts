@@ -50,9 +50,10 @@ test("the pages of a full room pass axe, are small, and fit a phone", async () =
 
   await tab.goto("/do/withdraw");
   await submit(tab, { Player: "ann", Amount: "99999" }, "Continue");
-  await inspect(tab, "form-question");
-  await follow(tab, "Withdraw");
   await inspect(tab, "form-refused");
+  await submit(tab, { Amount: "1" }, "Continue");
+  await shows(tab, "h1", "Is this right?");
+  await inspect(tab, "form-question");
   // One function draws all forms. The first one here has every kind of field.
   const others = "create-table close-table seat add-chips remove deposit collect-rake void open-deck".split(" ");
   for (const form of ["change-table", ...(SCREENSHOTS ? others : [])]) {

@@ -98,6 +98,13 @@ function expectedOf(folder: string, name: string): string[] {
   return [name.split(".")[0], ...(existsSync(path) ? readFileSync(path, "utf8").split("\n").filter(Boolean) : [])];
 }
 
+/** What the verdict says of a fold by the dealer, and the label of that seat. A player can be both late and away. */
+const FORCED_FOLDS = [
+  [/was timed out, [^.]*gave up the hand for them\.(?! The dealer need not wait)/, /timed out/],
+  [/was away or leaving the table, [^.]*gave up the hand/, /away or leaving/],
+  [/gave up the hand/, /timed out|away or leaving/],
+];
+
 function checkWords({ name, word, isGreen, title, answer, warnings, text }: Answer, key: string) {
   const isFlawless = word === "PROVED" && !warnings.length;
   const lacksOwnCards = answer.includes("down cards of your seat");
@@ -108,7 +115,7 @@ function checkWords({ name, word, isGreen, title, answer, warnings, text }: Answ
   if (word === "PROVED") assert.match(answer, /bets \d\S+ ante \d\S+ bring-in \d\S+ and (no rake|a rake of \d)/, name);
   const namesSigner = answer.includes(`signed with the key ${labelOf(key)}`);
   if (word !== "UNREADABLE") assert.equal(namesSigner, word !== "NOT_SIGNED", name);
-  if (answer.includes("gave up the hand")) assert.match(text, /timed out/, name);
+  for (const [verdict, label] of FORCED_FOLDS) if (verdict.test(answer)) assert.match(text, label, name);
   for (const warning of warnings) {
     assert.match(title, WARNINGS[warning.name][0], name);
     assert.match(warning.line, WARNINGS[warning.name][1], name);
