@@ -9,24 +9,28 @@ from dataclasses import dataclass
 from fnmatch import fnmatch
 
 from harness.product import ROOT
-from harness.releases import FROZEN, RELEASES
+from harness.releases import FROZEN, RELEASES, is_before
 
 
 @dataclass(frozen=True)
 class Change:
     changelog: str
+    # The version that made the change. Only earlier releases have the old answer.
+    version: str
     # Patterns of RELEASE/TEST, such as "*/sqlite/office".
     tests: tuple[str, ...]
     # Each regular expression in the frozen text, and its replacement, in this order.
     edits: dict[str, str]
 
     def covers(self, test):
-        return any(fnmatch(test, pattern) for pattern in self.tests)
+        release = test.partition("/")[0]
+        return is_before(release, self.version) and any(fnmatch(test, pattern) for pattern in self.tests)
 
 
 CHANGES = [
     Change(
         "Breaks counted as tournament levels",
+        "0.3.0",
         ("2f066a2/*", "5ce6283/*"),
         {
             r"Level III \(40/80\)": "Level II (40/80)",
@@ -37,27 +41,26 @@ CHANGES = [
     ),
     Change(
         "`reconcile` and `backup` use the deck keys that `serve` would find",
+        "0.9.0",
         ("*/sqlite/commands",),
         {r'"decks_not_opened":(\d+),"decks_opened":0': r'"decks_not_opened":0,"decks_opened":\1'},
     ),
     Change(
         "Each suspension without a `case_id` opens its own case",
+        "0.9.0",
         ("*/cases",),
         {r'(?<="try-27"}\],{"refused":null,"open_cases":\[\[")(?=")': "unnamed-5bb52df943534909"},
     ),
     # The command before this one opens the player's second case.
     Change(
         "A reinstatement or a seizure without an id fails if several such cases are open",
+        "0.9.0",
         ("*/office",),
         {r'(?<="reinstate tom --connect {service} --reason test"\],{"code":)0': "2"},
     ),
     Change(
-        "A list of rake caps needs an entry for every number of players",
-        ("f8e0dd4/json-errors",),
-        {r'(?=\\"rake\\": {\\"amount)': r'\\"seat_count\\": 2, '},
-    ),
-    Change(
         "The books of a period and statements have two more columns at the end",
+        "0.9.0",
         ("*/office",),
         {
             r'(,closing_at_seats|,closing_in_house_wallet)(?=\\n")': r"\1,bonuses,refunds",
@@ -65,13 +68,7 @@ CHANGES = [
         },
     ),
     # The frozen text lacks the lows, so `comparable` removes them from today's.
-    Change("In the feed, a hand's `result` names the winning low", ("*/feed", "*/webhook"), {}),
-    # Its file has become optional.
-    Change(
-        "`tlog verifier-key` reads the database if",
-        ("f8e0dd4/options",),
-        {r'(?<="usage":"tlog verifier-key) <>': ""},
-    ),
+    Change("In the feed, a hand's `result` names the winning low", "0.9.0", ("*/feed", "*/webhook"), {}),
 ]
 
 
@@ -87,7 +84,8 @@ def expected_text(release, name):
 
 def comparable(release, answer):
     """Today's answer without what the release lacked: lows in the feed's results, and time-outs in PokerStars text."""
-    for entry in answer.get("entries", []) if isinstance(answer, dict) else []:
+    lacks_lows = is_before(release.name, "0.9.0") and isinstance(answer, dict)
+    for entry in answer.get("entries", []) if lacks_lows else []:
         if result := entry.get("hand", {}).get("result"):
             entry["hand"]["result"] = re.sub(r" with \S+ \([^)]+\)", "", result)
     if release.name == RELEASES[0].name and isinstance(answer, dict) and isinstance(answer.get("text"), list):

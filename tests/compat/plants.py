@@ -83,6 +83,12 @@ def update_sqlite(file, content, table, assignment):
     return file.read_bytes()
 
 
+def backdate_transfers(product, folder, name):
+    """Moves the transfers out of the period, as if a migration had rewritten their rows and outdated the reports."""
+    update("wallet_records", f"stored_at = ({FIRST_TRANSFER_TIME})")(product, folder, name)
+    update("report_cursor", "version = 1")(product, folder, name)
+
+
 def fork_log(_product, folder, name):
     """Takes the checkpoint of the other store: the same key has signed another history."""
     own, other = ("sqlite", "postgres") if name.startswith("sqlite") else ("postgres", "sqlite")
@@ -121,9 +127,8 @@ PLANTS = {
     "webhook": (wrapper('exec "$real" "${@/#books=/other=}"'), "answer.first was"),
     "checkpoint": (fork_log, "answer.code was 0, and is 1"),
     "reports": (edit("{name}.jsonl", '"currency":"play"', '"currency":""'), "answer.hand_count was"),
-    # The transfers move out of the period, as if a migration had rewritten their rows.
-    "books": (update("wallet_records", f"stored_at = ({FIRST_TRANSFER_TIME})"), "opening.in_wallets was"),
-    "balances": (update("wallet_records", f"stored_at = ({FIRST_TRANSFER_TIME})"), "].in_wallet was"),
+    "books": (backdate_transfers, "opening.in_wallets was"),
+    "balances": (backdate_transfers, "].in_wallet was"),
     "office": (wrapper('exec "$real" "${@/#play/cup}"'), "answer.object.currency was"),
     "receipts": (edit("{store}/cut/receipts", r'(?<="opening":")\w+', "0" * 64), "NOT_YOUR_CUT"),
     "audit-state": (
@@ -140,7 +145,11 @@ PLANTS = {
     "seizures": (update("staff_records", "request_id = upper(request_id)"), "answer.refused was None"),
     "revocations": (update("staff_records", "subject = upper(subject)"), "'NOT_AUTHENTICATED'], and is None"),
     "private": (edit("{name}.jsonl", '"sub":"eve"', '"sub":"cat"'), "answer.tables was"),
-    "pause": (update("tournament_clocks", "paused_for = paused_for + 600000"), "answer.keeps_time was True"),
+    # A clock that has never stopped would become invalid, which is another failure.
+    "pause": (
+        update("tournament_clocks", "paused_for = paused_for + 600000 WHERE version > 0"),
+        "answer.keeps_time was True",
+    ),
     "stopped": (
         update("tournament_clocks", "paused_for = paused_for + 600000", "stopped/database.gz"),
         "answer.running.keeps_time was True",

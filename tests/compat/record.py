@@ -64,7 +64,7 @@ EXIT_CODES = [
     ["text", "rng-report --decks 2 --seed 1"],
 ]
 # The record formats that each database must have.
-FORMATS = {"hand": {1, 2, 4, 5}, "table": {1, 2, 3, 4, 5}, "wallet": {1, 4}}
+FORMATS = {"hand": {1, 2, 4, 5}, "table": {1, 2, 3, 4, 5}, "wallet": {1, 4, 6}}
 # Members of JSON output that are sentences for people. Their words may change.
 PROSE = {"not_checked", "note"}
 # Members whose values depend on the version: a later one may rebuild the reports, or compare more seeds.
@@ -142,6 +142,7 @@ def play_scene(sandbox):
     with serve(sandbox) as client:
         scene.client = client
         scene_staff.ended_stop(scene)
+        scene_staff.ended_lease(scene)
         scene_formats.tournament(scene)
         scene_formats.wallets(scene)
         scene_recovery.payments(scene)
@@ -222,6 +223,7 @@ def write_answers(product, release, files):
     for name, questions in files.items():
         pairs = zip(questions, promised(answers(product, release, name, questions)), strict=True)
         lines = [json.dumps(pair, separators=(",", ":")) + "\n" for pair in pairs]
+        assert not any('"refused":["UNAVAILABLE"' in line for line in lines), f"the dealer was unavailable for {name}"
         (release / f"{name}.jsonl").write_text("".join(lines))
 
 

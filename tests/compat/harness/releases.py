@@ -4,8 +4,9 @@ from harness.product import ROOT
 
 FROZEN = ROOT / "tests/compat/releases"
 LINES = (ROOT / "tests/compat/releases.txt").read_text().splitlines()
-# Oldest first.
-RELEASES = [FROZEN / line.split()[0] for line in LINES if line and not line.startswith("#")]
+# The version of each folder, oldest first.
+VERSIONS = dict(line.split()[:2] for line in LINES if line and not line.startswith("#"))
+RELEASES = [FROZEN / name for name in VERSIONS]
 # These files of a release test only its interfaces. The others test its stored data.
 INTERFACE_FILES = (
     "config.jsonl",
@@ -25,6 +26,12 @@ INTERFACE_FILES = (
     "typescript-types.jsonl",
     "typescript.jsonl",
 )
+
+
+def is_before(name, version):
+    """Whether the folder with this name has a release from before `version`."""
+    own, other = ([int(part) for part in text.split(".")] for text in (VERSIONS[name], version))
+    return own < other
 
 
 def interface_files(releases):

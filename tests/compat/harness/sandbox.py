@@ -35,6 +35,8 @@ class Sandbox(ExitStack):
         self.binary = product.binary
         # The address of the running service.
         self.service = None
+        # Whether the database was loaded from a dump whose stamps show that it is a copy.
+        self.is_copy = False
         self.folder = Path(self.enter_context(tempfile.TemporaryDirectory()))
         self.environment = {"PATH": os.environ["PATH"]}
         self.write("card.key", CARD_SECRET.hex())
@@ -97,6 +99,8 @@ class Sandbox(ExitStack):
             # Only the last release can have a rolling upgrade, which is finished later.
             is_older = self.release.name in [release.name for release in RELEASES[:-1]]
             self.succeed("migrate --database {database}" + (" --finish" if is_older else ""))
+        if self.is_copy:
+            self.succeed("recover --database {database} --moved")
 
     def add_log_key(self):
         # SQLite finds the file by its name.
@@ -120,6 +124,7 @@ class Sandbox(ExitStack):
             (self.folder / "razz.db").write_bytes(content)
         else:
             self.execute(content.decode())
+            self.is_copy = b"INSERT INTO public.stamps " in content
 
     def restore(self):
         """Loads the database of the release, and upgrades it as an operator would."""

@@ -14,6 +14,9 @@ ROWS = {
     "hand_records": "hand = {hand} AND seq = 2",
 }
 NINE_SECONDS = {"sqlite": "9000000", "postgres": "interval '9000000 microseconds'"}
+# The reports copy the time of a transfer, and a finding about them cannot be acknowledged. An audit skips reports of an
+# older version, and the next dealer rebuilds them.
+OUTDATE_REPORTS = "UPDATE report_cursor SET version = version - 1"
 
 
 def folder_of(sandbox):
@@ -33,7 +36,7 @@ def record(sandbox, scene):
     """Damages the scene's database after its dump, and acknowledges the findings. Saves the SQL and the state file."""
     digits = scene.raked["hand_id"].replace("-", "")
     hand = f"x'{digits}'" if sandbox.store == "sqlite" else f"'{digits}'"
-    statements = []
+    statements = [OUTDATE_REPORTS]
     for table, rows in ROWS.items():
         change = f"stored_at = stored_at - {NINE_SECONDS[sandbox.store]} WHERE {rows.format(hand=hand)}"
         statements += without_triggers(sandbox, table, f"UPDATE {table} SET {change}")

@@ -34,6 +34,11 @@ def open_period(scene):
         scene.write("AddChips", table_id=table_id, player_id="ann", amount=100)
         raked_hand(scene, table_id, 3)
         scene.write("LeaveSeat", table_id=table_id, player_id="pat")
+
+    wallet = {"player_id": "ann", "currency": CURRENCY}
+    scene.write("PayFromHouse", **wallet, amount=2, type="TRANSFER_TYPE_BONUS")
+    scene.write("PayFromHouse", **wallet, amount=1, type="TRANSFER_TYPE_REFUND", reference="A misdeal")
+    scene.calls.append(["ListTransfers", wallet])
     return datetime.fromisoformat(first["time"])
 
 

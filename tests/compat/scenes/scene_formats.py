@@ -46,6 +46,9 @@ def tournament(scene):
     settings = {"currency": "cup", "tournament": plan, "stakes": None, "rake": None, "time_to_act": "300s"}
     table_id = scene.table("Cup", ["ann", "bob", "cat"], **settings)
     with scene.unrepeated():
+        # Otherwise the time since the freeze would count as an outage, and change the table.
+        turned_off = {"settings": {"tournament": {}}, "update_mask": "tournament.stopsInOutage"}
+        scene.write("UpdateTable", table_id=table_id, **turned_off)
         hand = scene.deal(table_id)
         scene.write("LeaveSeat", table_id=table_id, player_id="cat", play_on=True)
         scene.play_out(hand)

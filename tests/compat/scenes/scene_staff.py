@@ -104,6 +104,12 @@ def ended_stop(scene):
     scene.read_table(table_id)
 
 
+def ended_lease(scene):
+    """The platform takes a lease, and ends it. A lease that lasted would lapse, and stop the clocks of the scene."""
+    scene.client.call("RenewLease")
+    scene.client.call("EndLease")
+
+
 def changes_during_hand(scene):
     """In the middle of a betting round, the table loses its rake and a player sits out."""
     with scene.unrepeated():

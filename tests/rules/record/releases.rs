@@ -11,7 +11,7 @@ use super::formats::{additions, format_number};
 const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/record_descriptor.bin"));
 
 /// The first release of each record schema, and the newest format that it reads.
-const RELEASES: [(&str, u8); 3] = [("00c8bfa", 1), ("2f066a2", 4), ("5ce6283", 5)];
+const RELEASES: [(&str, u8); 4] = [("00c8bfa", 1), ("2f066a2", 4), ("5ce6283", 5), ("0059fe6", 6)];
 
 /// Returns the full names of all fields and enum values that the protos define.
 fn defined_names(pool: &DescriptorPool) -> BTreeSet<String> {

@@ -98,6 +98,8 @@ def frozen_database(release):
     dump = gzip.decompress((ROOT / f"tests/compat/releases/{release}/postgres/database.sql.gz").read_bytes())
     psql(database.owner, dump.decode(), "--single-transaction", "--file=-")
     database.migrate()
+    # Dealers hold a database from a dump until its move is confirmed.
+    run(BINARY, "recover", "--database", database.owner, "--moved")
     database.install_views()
 
     # A dealer would otherwise continue the overdue hands while a test compares them.

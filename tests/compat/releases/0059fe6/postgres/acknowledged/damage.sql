@@ -1,0 +1,10 @@
+UPDATE report_cursor SET version = version - 1;
+ALTER TABLE wallet_records DISABLE TRIGGER USER;
+UPDATE wallet_records SET stored_at = stored_at - interval '9000000 microseconds' WHERE request_id = 'request-2';
+ALTER TABLE wallet_records ENABLE TRIGGER USER;
+ALTER TABLE table_records DISABLE TRIGGER USER;
+UPDATE table_records SET stored_at = stored_at - interval '9000000 microseconds' WHERE request_id = 'request-3';
+ALTER TABLE table_records ENABLE TRIGGER USER;
+ALTER TABLE hand_records DISABLE TRIGGER USER;
+UPDATE hand_records SET stored_at = stored_at - interval '9000000 microseconds' WHERE hand = '01a2f72f1deb7e0d9f8edae750311471' AND seq = 2;
+ALTER TABLE hand_records ENABLE TRIGGER USER;
