@@ -158,8 +158,8 @@ fn banned_word_is_detected() {
 #[test]
 fn oversized_file_or_line_is_detected() {
     assert_detected("src/main.rs", &"//\n\n".repeat(61), "61 lines, at most 60");
-    assert_detected("tests/rules/low.rs", &"//\n\n".repeat(401), "401 lines, at most 400");
-    assert_detected("proto/razz/dealer/v1/types.proto", &"//\n\n".repeat(401), "401 lines, at most 400");
+    assert_detected("tests/rules/low.rs", &"//\n\n".repeat(701), "701 lines, at most 700");
+    assert_detected("proto/razz/dealer/v1/types.proto", &"//\n\n".repeat(701), "701 lines, at most 700");
     assert_detected(".ci/run", &"x".repeat(121), "121 characters, at most 120");
 }
 

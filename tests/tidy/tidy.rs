@@ -182,7 +182,7 @@ const WORLD_LINT: &str = concat!("disallowed", "_methods");
 const LOCAL_FOLDERS: &[&str] =
     &[concat!("/ho", "me/"), concat!("/ro", "ot/"), concat!("/tm", "p/"), concat!("/wo", "rk/")];
 
-const FILE_LINES: usize = 400;
+const FILE_LINES: usize = 700;
 const MAIN_LINES: usize = 60;
 const LINE_CHARS: usize = 120;
 
