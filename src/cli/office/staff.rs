@@ -1,6 +1,5 @@
 //! Commands that add a staff record: they seize chips, or begin or end a suspension, a pause, a stop or a revocation.
 
-use anyhow::bail;
 use clap::builder::NonEmptyStringValueParser;
 
 use super::names::resolve_table_id;
@@ -304,10 +303,6 @@ async fn was_blocked_before(service: &Service, player: &str, number: i64) -> any
 
 async fn reinstate(service: &Service, request: pb::ReinstatePlayerRequest) -> anyhow::Result<u8> {
     let player = request.player_id.clone();
-    if is_named(&request.case_id) {
-        check_case_exists(service, &player, &request.case_id).await?;
-    }
-
     let has_no_id = request.case_id.is_empty();
     let pb::ReinstatePlayerResponse { record, open_cases } = service.call(request).await?;
 
@@ -346,24 +341,6 @@ async fn seize(args: SeizeArgs, default_request_id: String) -> anyhow::Result<u8
     let chips = if currency.is_default() { amount.to_string() } else { format!("{amount} {currency}") };
     let balance = response.wallet.unwrap_or_default().balance;
     Ok(print_outcome(response.record, &format!("seized {chips} from {player}, whose wallet now holds {balance}")))
-}
-
-/// Checks that the player has a case with this ID. This guards against a 0.2.0 dealer, which would ignore the ID and
-/// end the case that has no ID. Such a dealer never returns case IDs, so the check fails.
-async fn check_case_exists(service: &Service, player: &str, case_id: &str) -> anyhow::Result<()> {
-    let request = pb::ListStaffRecordsRequest { subject: player.to_owned(), ..Default::default() };
-    let (_, mut pages) = service.list(request, usize::MAX).await?;
-    while let Some(records) = pages.next().await? {
-        if records.iter().any(|record| record.case_id == case_id) {
-            return Ok(());
-        }
-    }
-    bail!("{player} has no case {case_id:?}: `razz-dealer staff-records --subject {player}` shows their cases")
-}
-
-/// Whether a request's `case_id` is stored as it was sent.
-fn is_named(case_id: &str) -> bool {
-    !case_id.is_empty() && case_id != SHARED_CASE
 }
 
 fn print_cases(open: &[pb::OpenCase]) {

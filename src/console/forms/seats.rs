@@ -1,8 +1,6 @@
 //! Forms that move chips between wallets and seats.
 
-use super::form::{
-    Field, FieldKind, Form, Subject, parse_i32, parse_number, redirect_to_result, redirect_to_table, validation_error,
-};
+use super::form::{Field, FieldKind, Form, Subject, parse_i32, parse_number, redirect_to_result, redirect_to_table};
 use super::subject;
 use crate::console::Access;
 use crate::console::context::PageContext;
@@ -135,13 +133,7 @@ async fn take_seat(page: &PageContext) -> PageResult {
     let seat = parse_i32(&page.params, "seat");
     let sitting_out = page.params.has("sitting_out") && !page.params.has("deal_in");
     let request = pb::TakeSeatRequest { table_id, player_id, buy_in, seat, request_id, display_name, sitting_out };
-    match call!(page, tables.take_seat(request)) {
-        Err(problem) if sitting_out && problem.reason == "UPGRADE_NOT_FINISHED" => Err(validation_error(&[(
-            DEAL_IN.name,
-            "this must be ticked until an operator runs `razz-dealer migrate --finish`",
-        )])),
-        result => result.map(|_| redirect_to_table(page)),
-    }
+    call!(page, tables.take_seat(request)).map(|_| redirect_to_table(page))
 }
 
 async fn add_chips(page: &PageContext) -> PageResult {

@@ -9,9 +9,6 @@ use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
 use crate::engine::{Lease, Micros, PlayStatus};
 
-/// The first schema whose dealers obey a lapse.
-const SCHEMA_OF_LEASES: i64 = 25;
-
 #[doc(hidden)]
 impl Dealer {
     /// Renews the lease, or begins one. This takes no permit, so that players' calls cannot crowd it out.
@@ -22,7 +19,6 @@ impl Dealer {
             return Ok(());
         }
 
-        state.require_schema(SCHEMA_OF_LEASES, "a lease").await?;
         Box::pin(self.change_lease(Lease::renewed)).await
     }
 

@@ -119,7 +119,7 @@ impl PostgresStore {
     ///
     /// # Errors
     /// `NotMigrated` or `NewerFormat` if the schema version is incompatible. `Unreachable` or `Unusable` if the
-    /// connection fails. `Unusable` if the schema predates 0.1.0, or dealers before 0.6.0 are not locked out.
+    /// connection fails. `Unusable` if the schema predates 0.1.0, or dealers before 0.9.0 are not locked out.
     pub async fn open(settings: PostgresSettings) -> Result<PostgresStore, StoreError> {
         let store = PostgresStore::connect(settings, AlteredSchema::MayFail).await?;
         migrate::check_no_outdated_peer(&store.pool).await?;

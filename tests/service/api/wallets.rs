@@ -1,10 +1,8 @@
 //! Tests wallets in several currencies, and the references of deposits and withdrawals.
 
 use razz_dealer::pb;
-use support::database::run;
 use support::requests::{
-    TABLE, UNKNOWN_ID, add_chips, close_table, collect_rake, create, deposit, leave_seat, player, settings, take_seat,
-    update, withdraw,
+    TABLE, UNKNOWN_ID, add_chips, collect_rake, deposit, leave_seat, player, settings, take_seat, withdraw,
 };
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -213,66 +211,6 @@ async fn wallet_calls_reject_invalid_fields() {
 
     check_all(&mut server, rows).await;
     server.stop().await;
-}
-
-/// Format 4 stands in for the next new format. No store opens with so old a number, so the test lowers it afterwards.
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs Postgres: tests/run"]
-async fn new_features_are_rejected_until_upgrade_finishes() {
-    let db = TestDb::postgres().await;
-    let store = db.store().await;
-    run(&db.url(), "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 6").await;
-    let mut server = TestServer::with_store(store).await;
-    server.seat_three(pb::RulesPreset::Pokerstars, true).await;
-    server.deposit(4, 500).await;
-    server.client.wallets.deposit(support::requests::deposit_for_house(5)).await.expect("funds");
-    server.deal().await;
-
-    let minute = Some(prost_types::Duration { seconds: 60, nanos: 0 });
-    let limited = pb::TableSettings { sit_out_limit: minute, ..settings_in("") };
-    let levels = vec![pb::Level { stakes: support::requests::STAKES, duration: minute }];
-    let start_time = Some(prost_types::Timestamp { seconds: 1_750_000_000, nanos: 0 });
-    let tournament = pb::TableSettings {
-        tournament: Some(pb::Tournament { start_time, levels, ..pb::Tournament::default() }),
-        stakes: None,
-        time_to_act: minute,
-        ..settings_in("cup")
-    };
-    let new_id = |number: u8| format!("0198c0de-0000-7000-8000-00000000000{number}");
-    let calls = || {
-        vec![
-            change!(wallets.deposit(deposit_in("cup", 1, 5))),
-            change!(wallets.deposit(deposit_with_reference("hand 7"))),
-            change!(wallets.withdraw(pb::WithdrawRequest { currency: "cup".to_owned(), ..withdraw(1, 5) })),
-            change!(wallets.withdraw(pb::WithdrawRequest { reference: "fee".to_owned(), ..withdraw(1, 5) })),
-            change!(tables.create_table(create(&new_id(1), settings_in("cup")))),
-            change!(tables.create_table(create(&new_id(2), tournament.clone()))),
-            change!(tables.create_table(create(&new_id(3), limited.clone()))),
-            change!(tables.update_table(update(limited.clone(), &["sit_out_limit"]))),
-            change!(tables.take_seat(pb::TakeSeatRequest { display_name: "Jürgen".to_owned(), ..take_seat(4, 200) })),
-            change!(tables.leave_seat(pb::LeaveSeatRequest { play_on: true, ..leave_seat(1) })),
-            change!(tables.close_table(pb::CloseTableRequest { after_hand: true, ..close_table() })),
-            change!(wallets.pay_from_house(support::requests::bonus(1, 5))),
-            read!(server.renew_lease(pb::RenewLeaseRequest {})),
-        ]
-    };
-
-    // These are the features that the errors name, in the order of the calls.
-    let features = "a currency, a reference, a currency, a reference, a currency, stops_in_outage, sit_out_limit, \
-                    sit_out_limit, a player's display_name, play_on, CloseTable with after_hand, \
-                    a payment from the house, a lease";
-    assert_eq!(features.split(", ").count(), calls().len());
-    let too_early =
-        |(call, feature)| (call, refusal!("UPGRADE_NOT_FINISHED", format!("{feature} needs"), "migrate --finish"));
-    check_all(&mut server, calls().into_iter().zip(features.split(", ")).map(too_early).collect()).await;
-
-    let finish = ["migrate", "--finish", "--database", &db.url()].map(str::to_owned);
-    let finished = tokio::task::block_in_place(|| support::command::run(&finish.each_ref().map(String::as_str)));
-    assert_eq!(finished.code, Some(0), "{}", finished.err);
-    for (number, call) in calls().into_iter().enumerate() {
-        call.send(&server, &format!("later-{number}")).await.expect(call.name);
-    }
-    stop_and_reconcile(server).await;
 }
 
 async fn stop_and_reconcile(server: TestServer) {

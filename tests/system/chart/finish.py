@@ -37,8 +37,9 @@ def main(node: Node) -> None:
         node.serve("new", serve, new_env | FREE_PORTS),
     ):
         for env in (released_env, old_env):
-            node.sql(REOPEN)
             with node.serve("old", old_serve, env) as dealer:
+                # No dealer starts while the oldest schema is this low, so the test lowers it afterwards.
+                node.sql(REOPEN)
                 # Without the variable, it finishes at once, as in the releases.
                 run(*finish, **{name: value for name, value in finish_env.items() if name != WAIT})
                 assert is_finished(node)

@@ -63,7 +63,6 @@ spec:
                 {{- include "razz.env" $pod | nindent 16 }}
                 - name: RAZZ_KEYS
                   valueFrom: {secretKeyRef: {name: {{ .Values.keys }}, key: razz.key}}
-                {{- /* Older images ignore these variables, but would reject the options. */}}
                 - name: RAZZ_REQUIRE_ALL_DECKS
                   value: {{ eq (toString $audit.requireAllDecks) "false" | ternary "0" "1" | quote }}
                 {{- if ne $job "first" }}

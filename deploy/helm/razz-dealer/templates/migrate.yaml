@@ -10,7 +10,7 @@
     "and `razz-dealer recover --resume`: see docs/operate/kubernetes.md#restore") }}
 {{- end }}
 {{- end }}
-{{- /* After a restore, a job holds the room. The upgrade is finished first, because old dealers ignore a hold. */}}
+{{- /* After a restore, a job holds the room. The upgrade is finished first, because the backup may be old. */}}
 {{- if .Values.hold }}
 {{- if .Values.replicas }}
 {{- fail (print "hold: it needs replicas=0, because it would stop a room that is serving. If the restored database is "
@@ -67,7 +67,7 @@ spec:
             {{- end }}
             {{- if eq $job "finish" }}
             # `helm --wait` does not wait for terminating pods. The grace period also covers those that the database
-            # cannot see. This is a variable because the image of an earlier release would refuse the option.
+            # cannot see.
             - name: RAZZ_WAIT_FOR_OLD_DEALERS
               value: {{ add (include "razz.gracePeriod" .) (.Values.minReadySeconds | default 0) 5 | quote }}
             {{- end }}

@@ -1,7 +1,7 @@
 //! `razz-dealer report books` without a period: compares the payments with the stored balances.
 
 use super::scope::{SCAN_TIMEOUT, ScopeArgs};
-use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
+use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{ListLayout, format_thousands};
@@ -42,14 +42,7 @@ pub(super) async fn run(args: &ScopeArgs) -> anyhow::Result<u8> {
         let chips = format_thousands(books.difference);
         warn(&format!("the books differ by {chips} in {name}: run `razz-dealer reconcile` to find the cause"));
     }
-    if !unbalanced.is_empty() {
-        return Ok(FINDING);
-    }
-    if all_currencies && currency_count == 0 {
-        warn("the service is too old to check all currencies at once: upgrade it, or check each with --currency");
-        return Ok(UNUSABLE);
-    }
-    Ok(CLEAN)
+    Ok(if unbalanced.is_empty() { CLEAN } else { FINDING })
 }
 
 /// Returns the books of the requested `currency`, followed by those of the others.

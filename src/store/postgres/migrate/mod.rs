@@ -242,14 +242,14 @@ pub(super) fn oldest_dealer_query() -> TypedQuery<(i64,)> {
 
 /// The oldest schema whose dealers obey and keep everything that this build stores before `migrate --finish`. A gate
 /// for a new feature is deleted one release after it arrives, and this number then rises to that feature's schema.
-const OLDEST_PEER: i64 = 23;
+const OLDEST_PEER: i64 = 27;
 
-/// Checks that no dealer may use the database that would ignore what this build stores, such as a suspension.
+/// Checks that no dealer may use the database that would ignore what this build stores, such as a hold.
 pub(super) async fn check_no_outdated_peer(pool: &Arc<Pool>) -> Result<(), StoreError> {
     if pool.read(oldest_dealer_query).await?.pop().is_some_and(|(oldest,)| oldest >= OLDEST_PEER) {
         return Ok(());
     }
-    let why = "dealers before 0.6.0 may still use it, and they would ignore what this version stores. Stop them, and \
+    let why = "dealers before 0.9.0 may still use it, and they would ignore what this version stores. Stop them, and \
                run `razz-dealer migrate --finish` as the schema's owner";
     Err(StoreError::Unusable(why.to_owned()))
 }

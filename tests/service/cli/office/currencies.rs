@@ -7,7 +7,6 @@ use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
 use super::books::serve_payments;
-use super::mock_server::start_mock;
 use super::{OfficeCli, assert_contains};
 
 support::on_both_stores!(current_books_agree_in_each_currency, current_books_find_extra_chips_in_a_named_currency);
@@ -89,15 +88,4 @@ async fn current_books_find_extra_chips_in_a_named_currency(db: &TestDb) {
     assert_eq!(csv.out, default_only.out);
     let json: serde_json::Value = json.out.parse().expect("JSON");
     assert_eq!([&json["unbalanced_currencies"], &json["difference"]], [&json!(["eur"]), &json!(0)]);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn current_books_do_not_pass_if_an_old_dealer_ignores_the_other_currencies() {
-    let office = start_mock(|(): ()| Ok(pb::GetBooksResponse { deposits: 5, in_wallets: 5, ..Default::default() }));
-
-    let all = office.run("report books", 2);
-    let one = office.run("report books --currency=", 0);
-
-    assert_contains(&all.err, &["too old", "--currency"]);
-    assert_eq!(all.out, one.out);
 }

@@ -145,7 +145,7 @@ async fn reinstatement_ends_only_one_case() {
     for (line, code, words) in [
         ("suspend zoe --reason stolen --case-id card --block-withdrawals --allow-no-wallet", 0, "cannot withdraw"),
         ("suspend zoe --reason asked", 0, ": asked\n  open case card, blocks"),
-        ("reinstate zoe --case-id crad", 2, "zoe has no case \"crad\""),
+        ("reinstate zoe --case-id crad", 2, "a case in which this player was suspended"),
         ("reinstate zoe --case-id=", 2, "--case-id"),
         ("reinstate zoe --case-id card", 0, "still suspended, and can withdraw\n  open case unnamed-"),
         ("staff-records --csv --with-cases", 0, ",card,ended\r\n"),

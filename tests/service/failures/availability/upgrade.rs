@@ -85,7 +85,7 @@ async fn nothing_is_written_while_a_dealer_that_would_ignore_it_may_run() {
     };
     let with_database = |args: &[&str]| command::run(&[args, &["--database", &url]].concat());
 
-    for schema in [1, 11, 22] {
+    for schema in [1, 23, 26] {
         allow(schema).await;
         for args in [&["serve", "--listen", "127.0.0.1:0", "--key-file", &key][..], &["recover", "--stop-play"]] {
             let refused = with_database(args);
@@ -98,7 +98,7 @@ async fn nothing_is_written_while_a_dealer_that_would_ignore_it_may_run() {
     stop_unheld(fleet.serve());
 
     // A rolling upgrade from the previous release is still possible.
-    allow(23).await;
+    allow(27).await;
     stop_unheld(fleet.serve());
 }
 

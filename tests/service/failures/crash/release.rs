@@ -72,7 +72,6 @@ async fn check_staff_calls(dealers: [&ServeProcess; 2]) -> BTreeSet<journal::Jou
 
         let freeze = pb::SuspendPlayerRequest { block_withdrawals: true, ..suspend(1) };
         let record = one.staff.suspend_player(freeze.clone()).await.expect("suspended").into_inner().record;
-        // A dealer before 0.9.0 ends an unnamed case only if the request has its ID.
         let end = pb::ReinstatePlayerRequest { case_id: record.expect("a record").case_id, ..reinstate(1) };
         assert_eq!(error_reason(other.wallets.withdraw(withdraw(1, 1)).await), "PLAYER_SUSPENDED");
         other.staff.reinstate_player(end.clone()).await.expect("reinstated");

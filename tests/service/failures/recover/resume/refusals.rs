@@ -197,14 +197,22 @@ async fn missing_unique_key_is_refused(db: &TestDb) {
 async fn unfinished_upgrade_is_refused() {
     let db = TestDb::postgres().await;
     let (room, _) = Room::with_open_hand(&db).await;
-    db.tamper("CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN 23").await;
     let copy = room.copy(&db).await;
+    let allow_schema = async |schema: i64| {
+        let sql =
+            format!("CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql RETURN {schema}");
+        db.tamper(&sql).await;
+        copy.tamper(&sql).await;
+    };
+    // Release 0.8.0, whose dealers ignore a hold, has schema 23.
+    allow_schema(23).await;
 
     let refusals = [room.run(&db, &["recover", "--hold"]), room.resume(&copy, &[])];
 
     for refused in refusals {
         assert_exit(&refused, 2, &["razz-dealer migrate --finish"]);
     }
+    allow_schema(27).await;
     assert_exit(&room.resume(&db, &[]), 2, &["not held"]);
     assert_eq!(Contents::read(&copy).await.open_hands, 1);
 }
