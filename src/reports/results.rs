@@ -99,7 +99,7 @@ impl Snapshot<'_> {
 }
 
 /// Identifies cached results by their selection and by the generation of the reports, which changes with each rebuild.
-type CacheKey = (Selection, Option<i64>);
+type CacheKey = (Selection, i64);
 
 /// Caches the results of the most recent query that has more pages to come. Without the cache, each page would read all
 /// hands again.

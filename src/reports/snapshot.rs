@@ -28,9 +28,8 @@ pub struct Coverage {
     pub pending: u64,
     /// The number of entries that could not be read.
     pub unreadable: u64,
-    /// The generation of the reports, which changes with each rebuild. `None` if the coverage comes from a page token
-    /// that an older version issued.
-    pub generation: Option<i64>,
+    /// The generation of the reports, which changes with each rebuild.
+    pub generation: i64,
 }
 
 /// A consistent view of the reports, up to one entry of the log.
@@ -56,7 +55,7 @@ impl<'a> Snapshot<'a> {
         let cursor = store.report_cursor().await?;
         let entries = cursor.head.size;
         let unreadable = cursor.unreadable;
-        let generation = Some(cursor.generation);
+        let generation = cursor.generation;
         let coverage = Coverage { entries, pending: wanted.saturating_sub(entries), unreadable, generation };
         match cursor.version {
             VERSION => Ok(Snapshot { store, coverage }),
@@ -69,7 +68,6 @@ impl<'a> Snapshot<'a> {
     /// Also returns `None` if they have been rebuilt, because after a repair the same entries can produce different
     /// rows.
     pub fn rewind(self, coverage: Coverage) -> Option<Snapshot<'a>> {
-        let coverage = Coverage { generation: coverage.generation.or(self.coverage.generation), ..coverage };
         let is_same = coverage.generation == self.coverage.generation && coverage.entries <= self.coverage.entries;
         is_same.then_some(Snapshot { coverage, ..self })
     }
@@ -93,7 +91,7 @@ impl<'a> Snapshot<'a> {
     /// `Busy` if the reports were discarded during the query, because rows may be missing.
     pub async fn finish(self) -> Result<Coverage, StoreError> {
         let now = self.store.report_cursor().await?;
-        let is_whole = Some(now.generation) == self.coverage.generation && now.head.size >= self.coverage.entries;
+        let is_whole = now.generation == self.coverage.generation && now.head.size >= self.coverage.entries;
         if is_whole { Ok(self.coverage) } else { Err(StoreError::Busy) }
     }
 

@@ -69,6 +69,13 @@ CHANGES = [
     ),
     # The frozen text lacks the lows, so `comparable` removes them from today's.
     Change("In the feed, a hand's `result` names the winning low", "0.9.0", ("*/feed", "*/webhook"), {}),
+    # Such a token has no hash, and so no underscore.
+    Change(
+        "A page token from a release before 0.4.0 is rejected",
+        "0.10.0",
+        ("*/tokens",),
+        {r'("page_token":"[^"_]+"\}\],).*': r'\1{"refused":["INVALID_ARGUMENT","FIELD_INVALID"]}]'},
+    ),
 ]
 
 

@@ -32,19 +32,19 @@ pub struct PageTokens<T: ListRequest> {
 }
 
 impl<T: ListRequest> PageTokens<T> {
-    /// Checks that the request's token belongs to the list that it asks for, and reduces the token to its position. A
-    /// token without a hash is accepted, because a caller may have saved one from a release before 0.4.0.
+    /// Checks that the request's token belongs to the list that it asks for, and reduces the token to its position.
     pub fn check(request: &mut T) -> Result<PageTokens<T>, BadRequest> {
         let mut list = request.clone();
         list.clear_changeable_fields();
         let hash = hex::encode(&sha256(&[T::NAME.as_bytes(), &list.encode_to_vec()])[..8]);
         let token = request.page_token();
-        if let Some((position, given)) = token.split_once(SEPARATOR).filter(|(position, _)| !position.is_empty()) {
-            if given != hash {
+        if !token.is_empty() {
+            let is_own = |(position, given): &(&str, &str)| !position.is_empty() && *given == hash;
+            let Some((position, _)) = token.split_once(SEPARATOR).filter(is_own) else {
                 let expected = "the next_page_token of the previous page of the same list. Between pages, only \
                                 page_size and the start and end times may change";
                 return Err(invalid_field("page_token", expected));
-            }
+            };
             token.truncate(position.len());
         }
         Ok(PageTokens { hash, request: std::marker::PhantomData })

@@ -43,12 +43,12 @@ pub(super) fn parse_period([start, end]: [Option<Timestamp>; 2]) -> Result<[Opti
     }
 }
 
-/// Decodes a report's page token, which has up to three parts separated by dots. They are the position in the report,
+/// Decodes a report's page token, which has two or three parts separated by dots. They are the position in the report,
 /// the generation (which changes whenever the reports are rebuilt), and the last table of the previous page.
 fn decode_page_token(token: &str) -> Result<ReportPage, BadRequest> {
     let mut parts = token.splitn(3, '.');
     let bytes = decode_token::<32>(parts.next().unwrap_or_default(), 'p')?;
-    let generation = parts.next().map(|part| decode_token(part, 'g')).transpose()?.map(i64::from_be_bytes);
+    let generation = i64::from_be_bytes(decode_token(parts.next().unwrap_or_default(), 'g')?);
     let after = parts.next().map(|part| decode_token(part, 't')).transpose()?.map(TableId);
     let [entries, pending, unreadable, offset] = std::array::from_fn(|at| u64::from_be_bytes(bytes.as_chunks().0[at]));
     let offset = usize::try_from(offset).unwrap_or(usize::MAX);
@@ -58,8 +58,7 @@ fn decode_page_token(token: &str) -> Result<ReportPage, BadRequest> {
 pub(super) fn encode_page_token(page: Option<ReportPage>) -> String {
     let Some(ReportPage { coverage, offset, after }) = page else { return String::new() };
     let position = [coverage.entries, coverage.pending, coverage.unreadable, offset as u64].map(u64::to_be_bytes);
-    let mut parts = vec![encode_token('p', &position.concat())];
-    parts.extend(coverage.generation.map(|generation| encode_token('g', &generation.to_be_bytes())));
+    let mut parts = vec![encode_token('p', &position.concat()), encode_token('g', &coverage.generation.to_be_bytes())];
     parts.extend(after.map(|table| encode_token('t', &table.0)));
     parts.join(".")
 }

@@ -14,6 +14,7 @@ use support::test_server::{TestServer, seeded_decks};
 use support::wait::WithTimeout;
 
 use super::calls::{Call, CallFuture, Refusal, check_all, invalid_field, read, refusal};
+use super::page_tokens::token_at;
 use crate::log::evidence::{open_deck_options, signer};
 
 /// Starts a test server whose dealer has no signing key for the log, and deals a hand. Returns the server and the
@@ -102,8 +103,11 @@ async fn log_and_audit_calls_reject_invalid_fields() {
     let missing = [("request_id", "1 to 64"), ("opened_by", "1 to 64"), ("reason", "1 to 200")];
     let missing = missing.map(|(field, expected)| (format!("open_deck.{field}"), expected.to_owned())).to_vec();
     let changes = |id: &str, page_token| pb::ListTableChangesRequest { table_id: id.into(), page_token, page_size: 0 };
-    // This page token is valid only for `ListDeckOpenings` without a filter.
-    let page_token = || format!("o{:016x}", 1);
+    // This position is valid only for `ListDeckOpenings` without a filter.
+    let position = format!("o{:016x}", 1);
+    let changes_token = token_at(&position, &changes(TABLE, String::new()));
+    let records_token = token_at(&position, &records());
+    let openings_token = token_at(&position, &of_table(TABLE));
 
     let rows = vec![
         (
@@ -113,7 +117,7 @@ async fn log_and_audit_calls_reject_invalid_fields() {
         (read!(log.get_checkpoint(pb::GetCheckpointRequest { old_size: -1 })), invalid_field("old_size", "")),
         (read!(audits.list_table_changes(changes(UNKNOWN_ID, String::new()))), refusal!("TABLE_NOT_FOUND", UNKNOWN_ID)),
         (
-            read!(audits.list_table_changes(changes(TABLE, page_token()))),
+            read!(audits.list_table_changes(changes(TABLE, changes_token))),
             invalid_field("page_token", "next_page_token"),
         ),
         (watch_log_call("x"), refusal!("RESUME_TOKEN_INVALID")),
@@ -122,7 +126,7 @@ async fn log_and_audit_calls_reject_invalid_fields() {
             invalid_field("page_size", "1 to 1000"),
         ),
         (
-            read!(audits.get_hand_records(pb::GetHandRecordsRequest { page_token: page_token(), ..records() })),
+            read!(audits.get_hand_records(pb::GetHandRecordsRequest { page_token: records_token, ..records() })),
             invalid_field("page_token", "next_page_token"),
         ),
         (
@@ -131,7 +135,8 @@ async fn log_and_audit_calls_reject_invalid_fields() {
         ),
         (
             read!(
-                audits.list_deck_openings(pb::ListDeckOpeningsRequest { page_token: page_token(), ..of_table(TABLE) })
+                audits
+                    .list_deck_openings(pb::ListDeckOpeningsRequest { page_token: openings_token, ..of_table(TABLE) })
             ),
             invalid_field("page_token", "next_page_token"),
         ),

@@ -11,6 +11,7 @@ use support::test_server::TestServer;
 
 use super::calls::{Call, change, check_all, invalid_field, read, refusal};
 use super::cuts::{cut, pledge};
+use super::page_tokens::token_at;
 
 /// Returns a call for every command that specifies a table ID.
 fn table_commands(id: &str) -> Vec<Call> {
@@ -180,11 +181,12 @@ async fn invalid_list_filters_and_paging_fields_are_rejected() {
     let of_transfers = format!("x{}", "0".repeat(16));
     let of_tables = format!("t{}", "0".repeat(48));
     for token in tokens.into_iter().chain([of_tables.as_str()]) {
-        let list = pb::ListTransfersRequest { page_token: token.to_owned(), ..of("x", "") };
+        let list = pb::ListTransfersRequest { page_token: token_at(token, &of("x", "")), ..of("x", "") };
         rows.push((read!(wallets.list_transfers(list)), invalid_field("page_token", "next_page_token")));
     }
     for token in tokens.into_iter().chain([of_transfers.as_str()]) {
-        let list = pb::ListTablesRequest { page_token: token.to_owned(), ..Default::default() };
+        let page_token = token_at(token, &pb::ListTablesRequest::default());
+        let list = pb::ListTablesRequest { page_token, ..Default::default() };
         rows.push((read!(tables.list_tables(list)), invalid_field("page_token", "next_page_token")));
     }
 

@@ -18,7 +18,7 @@ mod lost_responses;
 mod malformed_requests;
 mod money;
 mod new_terms;
-mod page_tokens;
+pub mod page_tokens;
 mod pagination;
 mod payments;
 mod reasons;

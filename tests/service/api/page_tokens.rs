@@ -1,11 +1,22 @@
 //! Tests that a page token works only in the list that issued it.
 
+use prost::Message;
 use prost_types::Timestamp;
+use razz_dealer::internal::record::Hash;
 use razz_dealer::pb;
+use sha2::{Digest, Sha256};
 use support::requests::{TABLE, player};
 use support::test_server::TestServer;
 
 use super::calls::{check_all, invalid_field, read};
+
+/// Builds a token with the right hash, so that a test reaches the check of its position. `list` is the request without
+/// its token, its page size and its times.
+pub fn token_at<T: Message>(position: &str, list: &T) -> String {
+    let name = std::any::type_name::<T>().rsplit("::").next().expect("a name");
+    let hash = Hash(Sha256::new().chain_update(name).chain_update(list.encode_to_vec()).finalize().into());
+    format!("{position}_{}", &hash.to_string()[..16])
+}
 
 fn first_page_of_statement() -> pb::ListTransfersRequest {
     pb::ListTransfersRequest { player_id: player(1), page_size: 1, ..Default::default() }
@@ -47,6 +58,19 @@ async fn only_times_and_page_size_may_change_between_pages() {
     let filter = Some(pb::HandFilter { start_time, ..Default::default() });
     let next = server.client.histories.list_hands(pb::ListHandsRequest { filter, page_size: 0, page_token }).await;
     assert_eq!(next.expect("a page").get_ref().hands.len(), 1);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn token_without_its_hash_is_rejected() {
+    let (mut server, token) = start_with_token().await;
+    let (position, _) = token.split_once('_').expect("a hash");
+
+    let next = pb::ListTransfersRequest { page_token: position.to_owned(), ..first_page_of_statement() };
+
+    check_all(&mut server, vec![(read!(wallets.list_transfers(next)), invalid_field("page_token", "the same list"))])
+        .await;
+    assert_eq!(token_at(position, &pb::ListTransfersRequest { page_size: 0, ..first_page_of_statement() }), token);
     server.stop().await;
 }
 

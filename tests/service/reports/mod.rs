@@ -25,6 +25,8 @@ use compare::{timestamp, wait_for_reports};
 use expected::Expected;
 use room::Room;
 
+use crate::api::page_tokens::token_at;
+
 support::on_both_stores!(
     reports_match_export_before_and_after_rebuild: slow,
     rake_report_is_consistent_across_pages,
@@ -92,14 +94,18 @@ async fn error_for_invalid_report_request_lists_all_invalid_fields() {
         wrong.into_iter().map(|wrong| wrong.field).collect::<Vec<_>>().join(" ")
     };
 
+    let list = pb::GetRakeReportRequest {
+        group_by: 9,
+        currency: "EUR".into(),
+        time_zone: "Berlin".into(),
+        ..Default::default()
+    };
     let rake = pb::GetRakeReportRequest {
         start_time: Some(timestamp(2)),
         end_time: Some(timestamp(1)),
-        group_by: 9,
         page_size: -1,
-        page_token: "p00".into(),
-        currency: "EUR".into(),
-        time_zone: "Berlin".into(),
+        page_token: token_at("p00", &list),
+        ..list
     };
     let error = server.client.reports.get_rake_report(rake).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token group_by time_zone");
@@ -108,13 +114,15 @@ async fn error_for_invalid_report_request_lists_all_invalid_fields() {
     let end_time = Some(timestamp(1));
     // The largest page has 1,000 rows.
     let page_size = 1001;
-    let [currency, page_token, table_id] = ["EUR", "p00", "Main"].map(str::to_owned);
-    let results = pb::ListResultsRequest { start_time, end_time, table_id, currency, page_size, page_token };
-    let error = server.client.reports.list_results(results.clone()).await.expect_err("all is wrong");
+    let list = pb::ListResultsRequest { table_id: "Main".into(), currency: "EUR".into(), ..Default::default() };
+    let results =
+        pb::ListResultsRequest { start_time, end_time, page_size, page_token: token_at("p00", &list), ..list };
+    let error = server.client.reports.list_results(results).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token table_id");
 
-    let pb::ListResultsRequest { currency, page_token, .. } = results;
-    let losses = pb::ListQuickLossesRequest { start_time, end_time, currency, page_size, page_token };
+    let list = pb::ListQuickLossesRequest { currency: "EUR".into(), ..Default::default() };
+    let losses =
+        pb::ListQuickLossesRequest { start_time, end_time, page_size, page_token: token_at("p00", &list), ..list };
     let error = server.client.reports.list_quick_losses(losses).await.expect_err("all is wrong");
     assert_eq!(fields(error), "currency end_time page_size page_token");
 

@@ -129,7 +129,7 @@ impl BooksFile {
         }
 
         let (rows, unreadable) = books.into_rows();
-        let coverage = Coverage { entries: 0, pending: 0, unreadable, generation: None };
+        let coverage = Coverage { entries: 0, pending: 0, unreadable, generation: 0 };
         let mut csv = csv_header(BOOKS);
         for row in rows.iter().map(|row| grpc::books_row(currency, row, coverage)) {
             csv += &csv_row(BOOKS, &row, &period.zone, &BTreeMap::new());
