@@ -73,6 +73,14 @@ impl Findings {
         }
     }
 
+    /// Adds a finding that an earlier release reports as `former`, so that its acknowledgement still applies.
+    pub fn add_reworded(&mut self, finding: Finding, former: &Finding) {
+        if finding != *former {
+            self.report.reworded_findings.insert(former.to_string(), finding.to_string());
+        }
+        self.add(finding);
+    }
+
     /// Adds a warning about an anomaly that may be fraud but may also be harmless.
     pub fn warn(&mut self, kind: WarningKind, at: &impl Display, what: &str) {
         self.report.count_warnings(kind, 1);

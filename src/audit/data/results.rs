@@ -78,6 +78,8 @@ pub struct Report {
     pub(in crate::audit) uncapped_warnings: Vec<AuditWarning>,
     /// Whether any deck was decrypted and found intact. `coverage` also counts damaged decks as opened.
     pub(crate) has_intact_deck: bool,
+    /// The present text of each finding that an earlier release words differently, keyed by that release's text.
+    pub(crate) reworded_findings: BTreeMap<String, String>,
     /// Statistics on how much the audit could verify.
     pub coverage: Coverage,
 }
@@ -171,6 +173,7 @@ impl Report {
             late_records,
             uncapped_warnings,
             has_intact_deck,
+            reworded_findings,
             coverage,
         } = part;
 
@@ -188,6 +191,7 @@ impl Report {
         self.add_late_record_warnings(late_records);
         self.uncapped_warnings.extend(uncapped_warnings);
         self.has_intact_deck |= has_intact_deck;
+        self.reworded_findings.extend(reworded_findings);
 
         let sum = &mut self.coverage;
         sum.is_hashed |= coverage.is_hashed;

@@ -95,6 +95,25 @@ pub struct Acknowledged {
 }
 
 impl SavedFindings {
+    /// Gives the findings of an earlier release their present text. `texts` is keyed by the former text. An
+    /// acknowledgement carries over only if it still applies to the stored records.
+    pub async fn reword(&mut self, store: &dyn Store, texts: &BTreeMap<String, String>) -> Result<(), StoreError> {
+        for saved in &mut self.0 {
+            let Some(text) = texts.get(&saved.finding.text) else { continue };
+            let former_hash = finding_hash::compute_finding_hash(store, &saved.finding).await?;
+            saved.finding.text.clone_from(text);
+            let present_hash = finding_hash::compute_finding_hash(store, &saved.finding).await?;
+
+            if let Some(acknowledgement) = &mut saved.acknowledgement
+                && former_hash.as_ref() == Some(&acknowledgement.hash)
+                && let Some(hash) = present_hash
+            {
+                acknowledgement.hash = hash;
+            }
+        }
+        Ok(())
+    }
+
     /// Drops the findings that this run has cleared, and adds its new ones.
     pub fn update_from_run(&mut self, run: &CompletedRun<'_>) {
         let mut new: BTreeSet<&str> = run.findings.iter().map(|finding| finding.text.as_str()).collect();

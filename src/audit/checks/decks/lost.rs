@@ -36,8 +36,18 @@ struct DeckGroup {
     count: u64,
     /// Whether each of the decks is known to have opened before.
     is_exact: bool,
-    /// Covers all of the decks, so that an acknowledgement applies to no others.
-    hash: [u8; 32],
+    /// For each table, a hash of its decks. The finding states the hash of these, so that an acknowledgement applies to
+    /// no other decks.
+    table_hashes: BTreeMap<TableId, DeckHash>,
+    /// The hash that release 0.9.0 states instead. It depends on which tables share a job.
+    job_hash: DeckHash,
+}
+
+type DeckHash = [u8; 32];
+
+/// State files store the results, so this must not change.
+fn chain_hashes(earlier: DeckHash, later: DeckHash) -> DeckHash {
+    Sha256::new().chain_update(earlier).chain_update(later).finalize().into()
 }
 
 impl DeckGroups {
@@ -48,7 +58,14 @@ impl DeckGroups {
                 let group = entry.into_mut();
                 group.count += more.count;
                 group.is_exact &= more.is_exact;
-                group.hash = Sha256::new().chain_update(group.hash).chain_update(more.hash).finalize().into();
+                group.job_hash = chain_hashes(group.job_hash, more.job_hash);
+                for (table, later) in more.table_hashes {
+                    group
+                        .table_hashes
+                        .entry(table)
+                        .and_modify(|hash| *hash = chain_hashes(*hash, later))
+                        .or_insert(later);
+                }
             }
         }
     }
@@ -97,8 +114,14 @@ impl LostDecks {
     ) {
         let earlier = decks_expected_to_open(inputs, table);
         let is_exact = earlier.is_some_and(|earlier| earlier.find_run(hand.number).is_some());
-        let hash = Sha256::new().chain_update(hand.id.0).chain_update(&deck.sealed).finalize().into();
-        let group = DeckGroup { first: FindingLocation::hand(table, hand.number, hand.id), count: 1, is_exact, hash };
+        let hash: DeckHash = Sha256::new().chain_update(hand.id.0).chain_update(&deck.sealed).finalize().into();
+        let group = DeckGroup {
+            first: FindingLocation::hand(table, hand.number, hand.id),
+            count: 1,
+            is_exact,
+            table_hashes: [(table, hash)].into(),
+            job_hash: hash,
+        };
 
         if is_exact {
             return self.lost.add(Cause::OpenedBefore, deck.key_id.clone(), group);
@@ -141,15 +164,21 @@ impl LostDecks {
     /// Adds one finding for each cause and key ID, at its first deck. Call this after checking all tables.
     pub fn report_lost_decks(&mut self, findings: &mut Findings) {
         for ((cause, key_id), group) in std::mem::take(&mut self.lost).0 {
-            let DeckGroup { first, count, is_exact, hash } = group;
-            let [key_id, hash] = [&key_id[..], &hash[..16]].map(hex::encode);
+            let DeckGroup { first, count, is_exact, table_hashes, job_hash } = group;
+            let hash = table_hashes.into_values().reduce(chain_hashes).expect("a group has a deck");
+            let key_id = hex::encode(key_id);
             let decks = match cause {
                 Cause::OpenedBefore if is_exact => format!("{LOST_DECKS}: {count}"),
                 Cause::OpenedBefore => format!("{LOST_DECKS}: up to {count}"),
                 Cause::Required(_) => format!("{UNCHECKED_DECKS}: {count}"),
             };
-            let what = format!("key {key_id} was not given, or the deck was overwritten. {decks} (hash {hash})");
-            findings.add(Finding::Deck { at: first, what });
+
+            let finding_with = |hash: DeckHash| {
+                let hash = hex::encode(&hash[..16]);
+                let what = format!("key {key_id} was not given, or the deck was overwritten. {decks} (hash {hash})");
+                Finding::Deck { at: first.clone(), what }
+            };
+            findings.add_reworded(finding_with(hash), &finding_with(job_hash));
         }
     }
 }

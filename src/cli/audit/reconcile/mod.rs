@@ -324,6 +324,7 @@ async fn check_store(
     let check = audit::check_since(store, scope, Some(&state.baselines), extent, books, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
+    let reworded = report.reworded_findings.clone();
     let baselines = result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
 
     let run = CompletedRun {
@@ -335,6 +336,7 @@ async fn check_store(
         summary: outcome.summary,
         baselines,
     };
+    state.findings.reword(store, &reworded).await.with_context(describe_database)?;
     state.findings.update_from_run(&run);
     state.findings.compute_hashes(store).await.with_context(describe_database)?;
 

@@ -4,18 +4,20 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use razz_dealer::internal::engine::TableCommand;
 use razz_dealer::internal::fairness::{DeckSecret, Seed, seal};
 use razz_dealer::internal::ledger::HandId;
 use razz_dealer::internal::record::{Hash, Micros};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use support::command::{RunOutput, ServeProcess, command, run};
-use support::forged_db::table_id;
+use support::forged_db::{Operation, Step, table_id};
+use support::model::{chips, player};
 use support::test_dealer::sealing_key;
 
 use super::checkpoints::write_file;
 use super::command_and_rpc::assert_exit;
-use super::owner::{history, step};
+use super::owner::{DbOwner, FIXED_START, add_chips, history, step};
 use super::service::run_with_env;
 use super::state::AuditedDb;
 
@@ -51,22 +53,33 @@ impl AuditedDb {
     /// Encrypts each of the three decks with its key. The second is at another table than the first and the third.
     async fn encrypt_decks(&mut self, keys: [u8; 3]) {
         // Each hand has its step in the history, its number at its table, and its seed.
-        for ((step, number, seed), key) in [(5, 1, 1), (11, 1, 2), (13, 2, 3)].into_iter().zip(keys.map(sealing_key)) {
-            let hand = HandId::first_at(Micros(self.owner.start.0 + step * 1_000));
-            let deck = seal(&key, [0; 24], hand.0, number, &DeckSecret::Seed(Seed::new([seed; 32])));
-            let [hand, key, deck] = [&hand.0[..], &key.id().0, &deck].map(|it| self.owner.dialect().bytes_literal(it));
-            self.owner.run(&format!("UPDATE hands SET key_id = {key}, sealed = {deck} WHERE hand = {hand}")).await;
+        for (hand, key) in [(5, 1, 1), (11, 1, 2), (13, 2, 3)].into_iter().zip(keys) {
+            self.encrypt_deck(hand, key).await;
         }
+    }
+
+    async fn encrypt_deck(&mut self, (step, number, seed): (i64, u64, u8), key: u8) {
+        let key = sealing_key(key);
+        let hand = HandId::first_at(Micros(self.owner.start.0 + step * 1_000));
+        let deck = seal(&key, [0; 24], hand.0, number, &DeckSecret::Seed(Seed::new([seed; 32])));
+        let [hand, key, deck] = [&hand.0[..], &key.id().0, &deck].map(|it| self.owner.dialect().bytes_literal(it));
+        self.owner.run(&format!("UPDATE hands SET key_id = {key}, sealed = {deck} WHERE hand = {hand}")).await;
     }
 
     /// Rewrites the state file as version 0.4.0 wrote it, with only a count of each table's opened decks.
     fn downgrade_state(&self) {
-        let whole = self.saved_state();
-        let (header, rest) = whole[..whole.rfind("{\"sha256").expect("a checksum")].split_once('\n').expect("lines");
-        let mut header: Value = header.parse().expect("JSON");
-        header["razz_audit_state"].as_object_mut().expect("a header").remove("decks");
+        self.edit_state(|body| {
+            let (header, rest) = body.split_once('\n').expect("lines");
+            let mut header: Value = header.parse().expect("JSON");
+            header["razz_audit_state"].as_object_mut().expect("a header").remove("decks");
+            format!("{header}\n{rest}")
+        });
+    }
 
-        let body = format!("{header}\n{rest}");
+    /// Changes the lines of the state file, and writes their new checksum.
+    fn edit_state(&self, edit: impl FnOnce(&str) -> String) {
+        let whole = self.saved_state();
+        let body = edit(&whole[..whole.rfind("{\"sha256").expect("a checksum")]);
         let sum = Hash(Sha256::digest(&body).into());
         fs::write(&self.state, format!("{body}{{\"sha256\":\"{sum}\"}}\n")).expect("written");
     }
@@ -295,4 +308,129 @@ async fn finding_about_an_unchecked_deck_stays_until_the_deck_opens() {
     assert_exit(&audited.require_decks(&[]), 1, &[&unchecked(9, 1)]);
     assert_exit(&audited.check_all_decks(&[1]), 1, &[&unchecked(9, 1)]);
     assert_exit(&audited.check_all_decks(&[1, 9]), 0, &[]);
+}
+
+/// The hash in the text of a finding, and the hash of its acknowledgement, as a release saves them for the database of
+/// [`AuditedDb::with_three_lost_decks`].
+#[derive(Clone, Copy)]
+struct ReleasedHashes {
+    text: &'static str,
+    acknowledgement: &'static str,
+}
+
+/// Release 0.8.0 always saves these, and 0.9.0 does if one job replays all three tables.
+const HASHES_BY_TABLE: ReleasedHashes = ReleasedHashes {
+    text: "c48dbee5206c20d632005a8c3078a460",
+    acknowledgement: "2ae63924d0064e29420697820d2bfd7b089c9b91a83e94dec222bed773bbd505",
+};
+
+/// Release 0.9.0 saves these if table 2 is busy, because tables 3 and 4 then share a job without table 1.
+const HASHES_BY_JOB: ReleasedHashes = ReleasedHashes {
+    text: "38f1822380049e7176c1cc6d6f26a81d",
+    acknowledgement: "4a8f828c043e2534175ad3b4860e97965037d6cd31451f1a099da6983ca018db",
+};
+
+/// Returns a history with one hand at each of the tables 1, 3, 4 and 5. Each of `busy_tables` then gets so many
+/// records that it needs a job of its own, which separates its neighbours.
+fn history_of_four_hands(busy_tables: &[u8]) -> Vec<Step> {
+    let sit = |table, name| {
+        Operation::Change(table, TableCommand::TakeSeat { seat: None, player: player(name), chips: chips(200) })
+    };
+
+    let mut steps = vec![Operation::Deposit(player("ann"), 10_000), Operation::Deposit(player("bob"), 10_000)];
+    for table in [1, 3, 4, 5] {
+        let hand = Operation::Hand { table, seed: table, calls: 1 };
+        steps.extend([Operation::Create(table), sit(table, "ann"), sit(table, "bob"), hand]);
+    }
+    for &table in busy_tables {
+        steps.extend([Operation::Create(table), sit(table, "ann")]);
+        steps.extend(std::iter::repeat_n(Operation::Change(table, add_chips("ann", 1)), 500));
+    }
+    (0..).zip(steps).map(|(id, operation)| Step { id, operation }).collect()
+}
+
+impl AuditedDb {
+    /// Returns a database that has lost the decks of tables 1, 3 and 4, and a state file that acknowledges the loss.
+    async fn with_three_lost_decks(busy_tables: &[u8]) -> AuditedDb {
+        let mut owner = DbOwner::sqlite().await;
+        owner.start = FIXED_START;
+        let honest = owner.books(&history_of_four_hands(busy_tables));
+        owner.write_and_sign(&honest).await;
+        let folder = tempfile::tempdir().expect("a folder");
+        let mut audited = AuditedDb { owner, honest, state: folder.path().join("audit.state"), folder };
+
+        assert_exit(&audited.check_all_decks(&[1]), 0, &[]);
+        audited.lose_three_decks().await;
+        let found = audited.check_all_decks(&[1]);
+        let id = &found.out.split_once("[id ").expect("an ID").1[..16];
+        assert_exit(&audited.check(&["--acknowledge", id, "--reason", "lost"]), 0, &[]);
+        audited
+    }
+
+    async fn lose_three_decks(&mut self) {
+        for hand in [(5, 1, 1), (9, 1, 3), (13, 1, 4)] {
+            self.encrypt_deck(hand, 9).await;
+        }
+    }
+
+    /// Replaces the hashes of the state file's only finding.
+    fn save_hashes(&self, released: ReleasedHashes) {
+        self.edit_state(|body| {
+            let line = body.lines().find(|line| line.starts_with("{\"finding\"")).expect("a finding");
+            let text = &line.split_once("(hash ").expect("a hash").1[..32];
+            let acknowledgement = &line.split_once("\"hash\":\"").expect("an acknowledgement").1[..64];
+            body.replace(text, released.text).replace(acknowledgement, released.acknowledgement)
+        });
+    }
+
+    /// Runs a full check, and returns the numbers of failing and of acknowledged findings.
+    fn count_findings(&self) -> (u64, u64) {
+        let ended = self.check(&["--full", "--json", LENIENT, "--key-file", &self.key_file(&[1])]);
+        let summary: Value = ended.out.lines().last().expect("a summary").parse().expect("JSON");
+        let count = |name| summary[name].as_u64().expect("a count");
+        (count("findings"), count("acknowledged_count"))
+    }
+}
+
+#[tokio::test]
+async fn acknowledgement_of_lost_decks_survives_a_new_table() {
+    let mut audited = AuditedDb::with_three_lost_decks(&[]).await;
+
+    audited.owner.write_and_sign(&audited.owner.books(&history_of_four_hands(&[2]))).await;
+    audited.lose_three_decks().await;
+
+    assert_eq!(audited.count_findings(), (0, 1));
+}
+
+#[tokio::test]
+async fn released_acknowledgements_of_lost_decks_still_apply() {
+    for released in [HASHES_BY_TABLE, HASHES_BY_JOB] {
+        let audited = AuditedDb::with_three_lost_decks(&[2]).await;
+        audited.save_hashes(released);
+
+        let counts = audited.count_findings();
+
+        assert_eq!(counts, (0, 1), "{}", released.text);
+        // The saved hashes no longer depend on the jobs, so later tables cannot change them.
+        let state = audited.saved_state();
+        assert!(state.contains(HASHES_BY_TABLE.text) && state.contains(HASHES_BY_TABLE.acknowledgement), "{state}");
+    }
+}
+
+#[tokio::test]
+async fn released_acknowledgement_does_not_cover_a_change() {
+    let changes = [
+        // The hash in the finding's text covers every deck, and the acknowledgement also covers the first hand's rows.
+        "UPDATE hands SET sealed = (SELECT sealed FROM hands ORDER BY hand LIMIT 1) WHERE hex(table_id) LIKE '04%'",
+        "UPDATE hand_records SET stored_at = stored_at + 1 WHERE hand = (SELECT min(hand) FROM hands)",
+    ];
+
+    for change in changes {
+        let mut audited = AuditedDb::with_three_lost_decks(&[2]).await;
+        audited.save_hashes(HASHES_BY_JOB);
+
+        audited.owner.run(change).await;
+
+        assert_eq!(audited.count_findings().1, 0, "{change}");
+    }
 }
