@@ -20,6 +20,13 @@ const SIGNATURE_BYTES: usize = 68;
 const JSON_DEPTH: u8 = 3;
 /// The most lines and words, taken together, in a file of checkpoints. Each needs memory, however short it is.
 const MAX_PIECES: usize = 1_000_000;
+/// The most characters beyond ASCII in a row that a skipped word may have. A longer run can be a key or a checkpoint
+/// that was appended in another encoding: in a UTF-16 file, the shortest key in UTF-8 reads as 26 such characters.
+const MAX_SKIPPED_RUN: usize = 24;
+const UNREADABLE_WORD: Malformed = Malformed(
+    "no long run of characters beyond ASCII, which may be text that was appended in another encoding: delete it, and \
+     save any appended key or checkpoint again",
+);
 const NAME_NOT_DECODED: Malformed = Malformed("the name of the log in UTF-8, not in an encoding such as Windows-1252");
 const NO_CHECKPOINT: Malformed = Malformed("a checkpoint: the name of a log, a size, a root and a signature");
 
@@ -45,11 +52,16 @@ fn strip_quoting(text: &str) -> &str {
     text.trim_matches(|letter: char| letter.is_whitespace() || "<>|\"'`“”‘’".contains(letter))
 }
 
+/// Whether a word must not be skipped, because it may hide a key or a checkpoint.
+fn is_unreadable(word: &str) -> bool {
+    word.split(|letter: char| letter.is_ascii()).any(|run| run.chars().count() > MAX_SKIPPED_RUN)
+}
+
 /// Extracts one or more verifier keys from `text`. `#` begins a comment.
 ///
 /// # Errors
-/// Fails if the text has no key, a damaged key or a secret key. Also fails if it has several keys and other words,
-/// because those words might say that one of the keys was stolen.
+/// Fails if the text has no key, a damaged key, a secret key or an [unreadable word](is_unreadable). Also fails if it
+/// has several keys and other words, because those words might say that one of the keys was stolen.
 pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed> {
     let mut keys = Vec::new();
     let mut has_other_words = false;
@@ -70,6 +82,8 @@ pub(crate) fn find_verifier_keys(text: &str) -> Result<Vec<Verifier>, Malformed>
                     keys.push(part.parse().map_err(|why| {
                         if part.contains(char::REPLACEMENT_CHARACTER) { NAME_NOT_DECODED } else { why }
                     })?);
+                } else if is_unreadable(part) {
+                    return Err(UNREADABLE_WORD);
                 } else {
                     has_other_words |= part.contains(char::is_alphanumeric);
                 }
@@ -103,8 +117,8 @@ struct Word<'a> {
     line: usize,
 }
 
-/// Finds all checkpoints in `text`. Each damaged checkpoint yields an error. If the text contains no checkpoint at all,
-/// the result is a single error.
+/// Finds all checkpoints in `text`. Each damaged checkpoint yields an error, and so does an
+/// [unreadable word](is_unreadable). If the text contains no checkpoint at all, the result is a single error.
 ///
 /// A checkpoint may stand among other text, and may be indented, quoted with `>` or wrapped between words. Blank lines
 /// may be added or missing, and any text may replace the em dash before a signature.
@@ -184,7 +198,16 @@ fn find_in_plain_text(text: &str) -> Vec<Result<RecoveredCheckpoint, Malformed>>
         found.push(Err(NO_CHECKPOINT));
     }
     found.reverse();
+
+    if (0..words.len()).any(|at| is_unreadable(words[at].text) && !begins_with_name(&words[at..])) {
+        found.push(Err(UNREADABLE_WORD));
+    }
     found
+}
+
+/// Whether the first word is the name of a log or of a key, which the signature then confirms.
+fn begins_with_name(words: &[Word<'_>]) -> bool {
+    words.get(..3).is_some_and(is_checkpoint_start) || words.get(1).is_some_and(is_signature)
 }
 
 /// Parses text that consists of exactly one undamaged checkpoint. No guessing is needed, so this works with any log

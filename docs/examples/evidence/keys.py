@@ -14,6 +14,8 @@ MAX_BYTES = 64 * 1024
 QUOTES = "<>|\"'`,;.\u201c\u201d\u2018\u2019"
 # A word that begins with # makes the rest of its line a comment.
 COMMENT = re.compile(r"(?<!\S)#[^\r\n]*")
+# A key that was appended in UTF-8 to a file in UTF-16 reads as a long run of characters beyond ASCII.
+UNREADABLE = re.compile(r"[^\x00-\x7f]{25}")
 
 
 def text_of(raw: bytes) -> str:
@@ -39,8 +41,10 @@ def keys_in(argument: str) -> list[Key]:
     keys = [key_in(word) for word in words if looks_like_key(word)]
     expect(keys, "a verifier key: NAME+ID+KEY")
 
+    others = [word for word in words if not looks_like_key(word)]
+    expect(not any(map(UNREADABLE.search, others)), "no text that may have been appended in another encoding")
     # Other words beside several keys are refused, because they may say that one of the keys was stolen.
-    has_other_words = any(not looks_like_key(word) and re.search(r"\w", word) for word in words)
+    has_other_words = any(re.search(r"\w", word) for word in others)
     expect(len(keys) == 1 or not has_other_words, "only the keys that you trust: put # before all other text")
     return keys
 

@@ -39,6 +39,19 @@ class Examples(unittest.TestCase):
                 subprocess.run(["cp", "-R", *(EXAMPLES / name for name in (program, *needs)), folder], check=True)
                 self.assertRegex(self.python(Path(folder), program, *arguments), expected)
 
+    def test_verify_evidence_refuses_a_key_that_was_appended_in_another_encoding(self) -> None:
+        folder = Path(self.enterContext(TemporaryDirectory()))
+        key = (RELEASE / "sqlite/kept/verifier-key").read_text()
+        (folder / "good").write_bytes(f"# {'日志' * 20}\n{key}".encode("utf-16"))
+        (folder / "mixed").write_bytes(key.encode("utf-16") + key.encode())
+        verify = [EXAMPLES / "verify_evidence.py", RELEASE / "sqlite/evidence/player.json", "--verifier-key"]
+
+        refused = subprocess.run([sys.executable, "-BE", *verify, "mixed"], cwd=folder, capture_output=True, text=True)
+
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("appended in another encoding", refused.stdout + refused.stderr)
+        self.assertRegex(self.python(folder, *verify, "good"), "^PROVED")
+
     def test_open_cards_reads_files_as_windows_saves_them(self) -> None:
         folder, program = Path(self.enterContext(TemporaryDirectory())), EXAMPLES / "open_cards.py"
         vectors = json.loads((ROOT / "tests/clients/sealed-cards.json").read_bytes())

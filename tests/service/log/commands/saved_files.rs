@@ -192,6 +192,50 @@ async fn key_or_checkpoint_in_another_encoding_is_refused_by_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn utf_8_that_was_appended_to_utf_16_is_refused() {
+    let dealer = AuditedDealer::with_leaves(1).await;
+    let key = dealer.files.read("key");
+    let shortest_key = dealer.files.new_key("other", "a");
+
+    for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+        let mix =
+            |first: &str, appended: &str| [encode_utf16(&format!("\u{feff}{first}"), unit), appended.into()].concat();
+        let mixed_keys = (mix(&key, &shortest_key), dealer.notes[1].clone().into());
+        let mixed_checkpoints = (key.clone().into(), mix(&dealer.notes[1], &dealer.forked_checkpoint(2)));
+
+        for (keys, checkpoints) in [mixed_keys, mixed_checkpoints] {
+            fs::write(dealer.files.path("key"), keys).expect("written");
+            dealer.save_file("1.checkpoint", checkpoints);
+
+            for ended in dealer.reconcile_and_watch(EXIT_ERROR) {
+                assert_contains(&ended.err, &["appended in another encoding"]);
+            }
+            dealer.remove_saved_files();
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn names_comments_and_short_phrases_in_chinese_are_accepted() {
+    let dealer = AuditedDealer::with_leaves(1).await;
+    let phrase = "日志".repeat(12);
+    let long_name = "日志".repeat(20);
+    let signer = Signer::new(&long_name, &[1; 32]).expect("a key");
+    let head = dealer.notes[1].parse::<Checkpoint>().expect("a checkpoint").head();
+    let keys = format!("# {long_name}\n{}\n{}", signer.verifier(), dealer.files.read("key"));
+    let letter = format!("{phrase}\n{}{}", Checkpoint::sign(head, &[signer]).expect("a note"), dealer.notes[1]);
+
+    for (file, text) in [("key", keys), ("letter", letter)] {
+        fs::write(dealer.files.path(file), encode_utf16(&format!("\u{feff}{text}"), u16::to_le_bytes))
+            .expect("written");
+    }
+    dealer.save_file("1.checkpoint", fs::read(dealer.files.path("letter")).expect("the letter"));
+
+    let ended = dealer.run_check(&["reconcile", "--checkpoint"], EXIT_OK);
+    assert!(!ended.err.contains("skipped"), "{}", ended.err);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
 async fn forked_checkpoint_is_detected_under_any_file_name() {
     let dealer = AuditedDealer::with_leaves(3).await;
