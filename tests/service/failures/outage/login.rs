@@ -219,6 +219,20 @@ async fn no_libpq_variable_is_silently_ignored() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn hostaddr_overrides_pghostaddr_which_overrides_the_host() {
+    // The server listens only on 127.0.0.1.
+    let server = TlsPostgres::start_without_tls().await;
+
+    server.check_cases(&[
+        ("dealer@127.0.0.2?sslmode=disable PGHOSTADDR=127.0.0.1", ""),
+        ("dealer@127.0.0.2?sslmode=disable&hostaddr=127.0.0.1", ""),
+        ("dealer@127.0.0.2?sslmode=disable&hostaddr=127.0.0.1 PGHOSTADDR=127.0.0.2", ""),
+        ("dealer@?hostaddr=127.0.0.1 PGHOSTADDR=127.0.0.2", ""),
+    ]);
+}
+
 #[tokio::test]
 #[ignore = "needs Postgres: tests/run"]
 async fn omitted_role_is_pguser_and_then_the_system_user() {

@@ -206,6 +206,12 @@ fn driver_options(parameters: &Parameters, address: &Address) -> Result<PgConnec
     let options = format!("postgres:///?{}", query.append_pair("password", "").finish()).parse::<PgConnectOptions>();
     let name = parameters.get("application_name").or_else(|| parameters.get("fallback_application_name"));
     let options = options.map_err(|error| error.to_string())?.application_name(name.unwrap_or("razz-dealer"));
+
+    // sqlx reads `PGHOSTADDR` itself, and prefers it to the host. In libpq, the URL's `hostaddr` overrides it.
+    let options = match parameters.get("hostaddr").and_then(|ip| ip.parse::<IpAddr>().ok()) {
+        Some(ip) => options.hostaddr(ip),
+        None => options,
+    };
     Ok(if address.is_socket() { options.socket(&address.host) } else { options.host(&address.host) }.port(address.port))
 }
 
