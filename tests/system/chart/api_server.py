@@ -118,9 +118,7 @@ def check_upgrade(cluster: Cluster, release: str) -> None:
     run("git", "archive", "--output", archive, "--prefix", f"{release}/", release, "deploy")
     run("tar", "-xf", archive, "-C", cluster.folder)
     old = cluster.folder / release / "deploy/helm/razz-dealer"
-    # The chart refuses these values of a restore, as values.py checks. Their empty defaults must still pass.
-    removed = ("stopPlay", "voidDealtBefore")
-    kept = {name: value for name, value in support.all_values(old).items() if name not in removed}
+    kept = support.all_values(old)
     render(kept)
     values = kept | NO_OPERATORS
     cluster.create_namespace(namespace)
