@@ -37,7 +37,7 @@ WORKDIR /data
 USER ${USER_ID}:${GROUP_ID}
 # Fails the build if the runtime image lacks a library.
 RUN ["/usr/local/bin/razz-dealer", "--version"]
-ARG VERSION=0.9.0
+ARG VERSION=0.10.0
 ARG REVISION=""
 ARG SOURCE=""
 LABEL org.opencontainers.image.title="razz-dealer" \
