@@ -5,14 +5,13 @@ import signal
 import time
 from functools import partial
 
+import keys
+import neighbours
 from dealer import deposit, receive
-from installation import Installation
+from installation import SECONDS_TO_JUDGE, Installation
 from outsiders import WALLET
-from programs import Loops, run_program, wait_until
+from programs import Failed, Loops, run_program, wait_until
 from stores import PostgresDatabase
-
-# A dealer reads the stamps each second.
-SECONDS_TO_JUDGE = 1.2
 
 
 def restart_dealer(how: signal.Signals, room: Installation) -> None:
@@ -54,9 +53,19 @@ def fail_over(how: signal.Signals, room: Installation) -> None:
 def vacuum(room: Installation) -> None:
     if room.is_sqlite:
         room.store.database.query("VACUUM", "rw")
+        # A dealer compares the file's birth time with its stamp when it starts.
+        restart_dealer(signal.SIGTERM, room)
     else:
         # It can lose a deadlock with a dealer.
         wait_until("VACUUM ends", lambda: room.store.database.query("VACUUM FULL") == "")
+
+
+def remove_stamp(room: Installation) -> None:
+    room.stop_all(signal.SIGTERM)
+    room.store.database.query("PRAGMA user_version = 0", "rw")
+    room.start_all()
+    if room.store.database.query("PRAGMA user_version") == "0":
+        raise Failed("the dealer has not stamped a file that had no stamp")
 
 
 def repack(room: Installation) -> None:
@@ -91,12 +100,12 @@ def serve_standby(room: Installation) -> None:
     wait_until("the witness is ahead", lambda: room.dealers[0].read_witness_size() > leaves)
 
     guest = room.create_machine("disk")
-    for witness in room.dealers[0].folder.glob("*.witness"):
-        shutil.copy(witness, guest.folder)
+    guest.replace_witness(room.dealers[0].read_witness())
     guest.start({"RAZZ_DATABASE": PostgresDatabase(standby, "razz").url})
     wait_until("the standby's dealer answers", lambda: guest.call("Wallet/GetWallet", playerId=WALLET))
     time.sleep(SECONDS_TO_JUDGE)
     guest.check_not_held()
+    guest.check_witness()
 
     guest.stop()
     room.store.primary.configure({"synchronous_standby_names": ""})
@@ -122,6 +131,7 @@ def open_second_room(room: Installation) -> None:
     guest.check_not_held()
     guest.stop(signal.SIGTERM)
     room.start(host)
+    host.wait_until_witness_has(room.store.database)
 
 
 EVENTS = {
@@ -139,6 +149,9 @@ EVENTS = {
     "freeze": lambda room: room.store.database.query("VACUUM FREEZE"),
     "repack": repack,
     "standby-dealer": serve_standby,
+    "unstamp": remove_stamp,
+    "rotate": keys.rotate,
+    "neighbour": neighbours.meet,
     "join": join,
     "leave": leave,
     "return": come_back,

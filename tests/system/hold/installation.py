@@ -4,18 +4,20 @@ import base64
 import json
 import os
 import random
-import time
+import signal
+import subprocess
 from contextlib import ExitStack
 from pathlib import Path
 
+from dealer import Json
 from machines import Machine
 from model import State
 from outsiders import Platform, Watcher, Webhook
 from programs import Failed, run_program, wait_until
 from stores import RELEASE, Backup, PostgresStore, SqliteStore
 
-# A dealer saves its witness each second. If it does not, the next loss shows what that costs.
-SECONDS_TO_SAVE_WITNESS = 30
+# A dealer reads the stamps and saves its witness each second.
+SECONDS_TO_JUDGE = 1.2
 
 
 class Installation:
@@ -29,8 +31,18 @@ class Installation:
         self.keys = folder / "keys"
         self.backup: Backup | None = None
         self.absent: Machine | None = None
+        # What the key files and the first dealer's witness file had when the backup was taken.
+        self.keys_of_backup: dict[str, list[str]] = {}
+        self.witness_of_backup: Json = {}
+        # The lines of the key files that rotations have replaced, and those of them that count as stolen.
+        self.replaced_keys: set[str] = set()
+        self.stolen_keys: set[str] = set()
+        # What `recover --old` has printed in each restore.
+        self.lists: list[str] = []
 
         self.install(state.log)
+        if self.backup:
+            self.keys_of_backup = self.read_keys()
         self.dealers = [self.create_machine(kind) for kind in state.dealers]
         self.start_all()
         self.platform.table = self.dealers[0].create_table()
@@ -59,6 +71,11 @@ class Installation:
         (self.folder / "webhook.secret").touch(0o600)
         (self.folder / "webhook.secret").write_text(f"whsec_{base64.b64encode(os.urandom(32)).decode()}")
 
+    def read_keys(self) -> dict[str, list[str]]:
+        """Returns the lines of the deck key's file and of the log key's file."""
+        files = [file for name in ("deck.key", "tlog.key") if (file := self.keys / name).exists()]
+        return {file.name: [line for line in file.read_text().splitlines() if line[:1].isalpha()] for file in files}
+
     def create_machine(self, kind: str) -> Machine:
         return Machine(self.stack, self.binary, self.keys, self.token, kind)
 
@@ -77,13 +94,16 @@ class Installation:
             self.start(dealer)
             dealer.wait_until_ready()
 
-    def stop_all(self) -> None:
+    def stop_all(self, how: signal.Signals = signal.SIGKILL) -> None:
         for dealer in self.dealers:
-            dealer.stop()
+            dealer.stop(how)
 
     def operate(self, *arguments: str | Path, **options: object) -> str:
         """Runs a command on the first dealer's machine."""
         return self.dealers[0].run(self.locate_database(self.dealers[0]), *arguments, **options)
+
+    def launch(self, *arguments: str | Path, **options: object) -> subprocess.Popen[str]:
+        return self.dealers[0].launch(self.locate_database(self.dealers[0]), *arguments, **options)
 
     def use(self) -> None:
         """Pays and plays through every dealer."""
@@ -102,11 +122,13 @@ class Installation:
 
     def wait_until_all_have_seen(self) -> None:
         self.wait_until_published()
+        for dealer in self.dealers:
+            dealer.wait_until_witness_has(self.store.database)
+        self.check_witnesses()
 
-        leaves = self.store.database.count_leaves()
-        deadline = time.monotonic() + SECONDS_TO_SAVE_WITNESS
-        while time.monotonic() < deadline and any(dealer.read_witness_size() < leaves for dealer in self.dealers):
-            time.sleep(0.1)
+    def check_witnesses(self) -> None:
+        for dealer in self.dealers:
+            dealer.check_witness()
 
     def read_stored_hold(self) -> str:
         return self.store.database.query("SELECT lost FROM stamps WHERE lost IS NOT NULL")

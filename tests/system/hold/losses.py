@@ -1,26 +1,31 @@
 """Restores and moves a room's database, and compares what the dealers then do with the model."""
 
+import os
 import signal
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext
 from functools import partial
 
-from dealer import PLAYERS, Json, Refused, deposit, find_holds, receive
-from installation import Installation
+import keys
+import lists
+from dealer import PLAYERS, Json, Refused, deposit, receive
+from installation import SECONDS_TO_JUDGE, Installation
 from machines import Machine
 from model import METHODS, Backup, State, Verdict, is_refused_by_link, judge_move, judge_restore
 from outsiders import WALLET, Call, is_hold
 from programs import Failed, Loops, attempt, say, wait_until
-from stores import Database
+from stores import describe_contents
 
 SECONDS_TO_FOLLOW = 2
 SECONDS_BETWEEN_CALLS = 0.05
 # A dealer that still worked would sign and deliver within this time.
 SECONDS_OF_SILENCE = 1.5
 SECONDS_TO_RECONNECT = 3
+# A dealer tries to save its witness several times in an outage of this length.
+SECONDS_OF_OUTAGE = 3
 # Every backup has this wallet, also that from 0.8.0.
 READ = ("Wallet/GetWallet", {"playerId": PLAYERS[0]})
-RECORDS = ("wallet_records", "table_records", "hand_records", "staff_records")
 
 
 class Silence:
@@ -64,11 +69,6 @@ class Silence:
             raise Failed(f"the room should be held, but its database has changed from {self.contents} to {contents}")
 
 
-def describe_contents(database: Database) -> str:
-    counts = (f"' {table}=' || (SELECT count(*) FROM {table})" for table in RECORDS)
-    return repr(database.query(f"SELECT coalesce(checkpoint, '') || {' || '.join(counts)} FROM tlog_head"))
-
-
 def read(dealer: Machine) -> Json:
     return receive(dealer.send(*READ))
 
@@ -87,12 +87,6 @@ def expect_exit(silence: Silence, dealer: Machine, code: int) -> None:
         raise Failed(f"{dealer.name} has exited with {dealer.process.returncode} instead of {code}")
 
 
-def expect_explanation(dealer: Machine, verdict: Verdict) -> None:
-    lines = wait_until(f"{dealer.name} logs its hold", lambda: find_holds(dealer.log))
-    if verdict.value not in lines[-1] or "razz-dealer recover" not in lines[-1]:
-        raise Failed(f"{dealer.name} should explain the verdict {verdict.name}, but says: {lines[-1]}")
-
-
 def expect_running_dealers_to_stop(
     silence: Silence, state: State, dealers: list[Machine], backup: Backup, verdict: Verdict
 ) -> list[Machine]:
@@ -100,7 +94,7 @@ def expect_running_dealers_to_stop(
     reaching = [dealer for dealer in dealers if not is_refused_by_link(state, dealer.kind, backup)]
     for dealer in reaching:
         expect_exit(silence, dealer, 3)
-        expect_explanation(dealer, verdict)
+        dealer.expect_explanation(verdict)
     if reaching != dealers:
         time.sleep(SECONDS_TO_RECONNECT)
     return reaching
@@ -114,7 +108,7 @@ def start_held(room: Installation, silence: Silence, dealer: Machine, verdict: V
         silence.wait_until(f"{dealer.name} answers ROOM_HELD", partial(is_refusing, dealer))
         if (probes := (dealer.probe("/healthz"), dealer.probe("/readyz"))) != (200, 503):
             raise Failed(f"{dealer.name} is held, but /healthz and /readyz answer {probes}")
-    expect_explanation(dealer, verdict)
+    dealer.expect_explanation(verdict)
 
 
 def expect_to_follow(dealers: list[Machine]) -> None:
@@ -178,6 +172,7 @@ def check_hold_lasts(room: Installation, silence: Silence, dealers: list[Machine
         raise Failed(f"the verdicts are {verdicts}, but the stored hold is '{room.read_stored_hold()}'")
     room.watcher.read(room.store.database)
     room.watcher.check()
+    room.check_witnesses()
 
 
 def wait_until_all_serve(room: Installation) -> None:
@@ -212,15 +207,72 @@ def resume_play(room: Installation, has_table: bool) -> None:
     room.use()
 
 
-def back_up(room: Installation, method: str) -> None:
-    """The backup has entries that the webhook still lacks, so a dealer that serves it has something to deliver."""
-    room.webhook.is_accepting = False
-    room.use()
-    room.backup = room.store.back_up(method, room.use)
+@contextmanager
+def frozen(dealer: Machine) -> Iterator[None]:
+    dealer.process.send_signal(signal.SIGSTOP)
+    os.waitpid(dealer.process.pid, os.WUNTRACED)
+    yield
+    dealer.process.send_signal(signal.SIGCONT)
+
+
+def back_up(room: Installation, method: str, is_quiet: bool) -> None:
+    if is_quiet:
+        room.wait_until_all_have_seen()
+    else:
+        # The backup has entries that the webhook still lacks, so a dealer that serves it has something to deliver.
+        room.webhook.is_accepting = False
+        room.use()
+
+    # A copy of a folder is consistent only if nobody writes meanwhile.
+    with frozen(room.dealers[0]) if METHODS[method].has_witness else nullcontext():
+        room.backup = room.store.back_up(method, (lambda: None) if is_quiet else room.use)
+        room.witness_of_backup = room.dealers[0].read_witness()
+    room.keys_of_backup = room.read_keys()
     room.webhook.is_accepting = True
 
 
-def restore(room: Installation, state: State, how: str) -> None:
+def damage_log(room: Installation) -> None:
+    """A pod keeps running, because it would lose its witness, and a damaged log gives it no new one."""
+    room.store.database.damage_log()
+    for dealer in room.dealers:
+        if dealer.kind != "pod":
+            dealer.stop()
+            room.start(dealer)
+            dealer.wait_until_ready()
+
+    time.sleep(SECONDS_TO_JUDGE)
+    room.check_witnesses()
+    for dealer in room.dealers:
+        dealer.check_not_held()
+
+
+def interrupt_postgres(room: Installation, keeps_running: bool) -> None:
+    """Dealers that stop do so during the outage, so they cannot learn again what they have forgotten."""
+    room.store.primary.stop(signal.SIGQUIT)
+    time.sleep(SECONDS_OF_OUTAGE)
+    if not keeps_running:
+        room.stop_all(signal.SIGTERM)
+    room.check_witnesses()
+
+    room.store.primary.start()
+    if room.store.pooler:
+        room.store.pooler.wait_for_login()
+
+
+def prepare_loss(room: Installation, state: State, options: list[str], keeps_running: bool) -> None:
+    """Adds records that the backup lacks, and lets the troubles happen once all dealers have seen them."""
+    if not state.backup.is_quiet:
+        room.use()
+    room.platform.exclude_and_revoke(room.dealers[-1])
+    room.wait_until_all_have_seen()
+
+    if "damage" in options:
+        damage_log(room)
+    if "outage" in options:
+        interrupt_postgres(room, keeps_running)
+
+
+def restore(room: Installation, state: State, how: str, options: list[str]) -> None:
     verdicts = judge_restore(state, how)
     say(f"  expecting {', '.join(verdict.name for verdict in verdicts)}")
     keeps_running = how in ("running", "sleeping")
@@ -228,18 +280,24 @@ def restore(room: Installation, state: State, how: str) -> None:
 
     restored = room.store.load(room.backup)
     contents = describe_contents(restored)
-    room.use()
-    room.wait_until_all_have_seen()
+    prepare_loss(room, state, options, keeps_running)
     if how == "sleeping":
         room.dealers[-1].process.send_signal(signal.SIGSTOP)
     elif not keeps_running:
         room.stop_all()
 
-    with room.store.swapping_in(restored, how == "elsewhere") as old:
+    room.check_witnesses()
+    if METHODS[room.backup.method].has_witness:
+        room.dealers[0].replace_witness(room.witness_of_backup)
+
+    with room.store.swapping_in(restored, room.backup.method, how == "elsewhere") as old:
         silence = Silence(room, contents)
         for dealer in awake if keeps_running else []:
             silence.demand_of(dealer)
 
+    # A dealer finds a loss without the backup's keys, but cannot serve without them.
+    if Verdict.SERVES in verdicts:
+        keys.append_those_of_backup(room)
     if keeps_running:
         if not expect_running_dealers_to_stop(silence, state, awake, state.backup, Verdict.LOST):
             room.operate("recover", "--hold")
@@ -255,13 +313,14 @@ def restore(room: Installation, state: State, how: str) -> None:
         if Verdict.SERVES in verdicts:
             silence.restart()
 
+    keys.append_those_of_backup(room)
     is_stored = Verdict.LOST in verdicts or Verdict.SERVES in verdicts
     check_hold_lasts(room, silence, awake, [Verdict.LOST] * len(awake) if is_stored else verdicts)
 
     if Verdict.BEHIND in verdicts:
         room.operate("recover", "--hold")
-    lost = room.operate("recover", "--old", old.url, "--no-departures")
-    room.operate("recover", "--resume", "-", input=lost + "\n")
+    lists.list_and_repeat(room, old, options)
+    keys.distribute(room)
     if how == "sleeping":
         wake(room, room.dealers[-1])
     wait_until_all_serve(room)
@@ -269,6 +328,7 @@ def restore(room: Installation, state: State, how: str) -> None:
     # The backup from 0.8.0 is older than every table of this sequence.
     resume_play(room, has_table=state.backup.address is not None)
     room.check_not_held()
+    keys.drop_appended_log_keys(room)
 
 
 def move(room: Installation, state: State, method: str) -> None:
@@ -279,7 +339,7 @@ def move(room: Installation, state: State, method: str) -> None:
     copy = room.store.load(room.store.back_up(method, room.use))
     contents = describe_contents(copy)
 
-    with room.store.swapping_in(copy, METHODS[method].has_own_server):
+    with room.store.swapping_in(copy, method, METHODS[method].has_own_server):
         silence = Silence(room, contents)
         for dealer in room.dealers:
             silence.demand_of(dealer)

@@ -9,12 +9,13 @@ from functools import partial
 from pathlib import Path
 
 import honest_events
+import keys
 import losses
 from installation import Installation
-from model import STEPS, advance
+from model import QUIET, advance
 from programs import new_folder, say
 from runner import clean_up_on_signals, run_sequence, run_side_by_side
-from samples import PINNED, generate, parse
+from samples import PINNED, generate, list_unused_words, parse
 
 
 def play(binary: Path, stack: ExitStack, folder: Path, sequence: str) -> None:
@@ -24,14 +25,16 @@ def play(binary: Path, stack: ExitStack, folder: Path, sequence: str) -> None:
     for step in steps:
         say(step)
         match step.split(":"):
-            case ["backup", method]:
-                losses.back_up(room, method)
-            case ["restore", how]:
-                losses.restore(room, state, how)
+            case ["backup", method, *options]:
+                losses.back_up(room, method, QUIET in options)
+            case ["restore", how, *options]:
+                losses.restore(room, state, how, options)
             case ["move", method]:
                 losses.move(room, state, method)
             case [name, *arguments]:
                 honest_events.play_through(room, name, *arguments)
+        room.check_witnesses()
+        keys.check_replaced_keys_are_unused(room)
         state = advance(state, step)
 
     room.check_not_held()
@@ -55,8 +58,8 @@ def main() -> int:
         steps = {step for sequence in sequences for step in parse(sequence)[1]}
     except ValueError as error:
         parser.error(str(error))
-    if sequences is PINNED and (missing := set(STEPS) - steps):
-        parser.error(f"no pinned sequence has {' or '.join(sorted(missing))}")
+    if sequences is PINNED and (missing := list_unused_words(steps)):
+        parser.error(f"no pinned sequence has {' or '.join(missing)}")
     if "repack" in steps and not shutil.which("pg_repack"):
         print("OPTIONAL: the step repack does nothing, because pg_repack is not installed")
 

@@ -5,6 +5,7 @@ import random
 import threading
 from collections import Counter, defaultdict
 from contextlib import ExitStack
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from dealer import Client, Json, Refused, new_id, receive
@@ -22,6 +23,8 @@ class Platform:
         self.generator = generator
         self.acknowledged: list[Call] = []
         self.pending: Call | None = None
+        # The subject of each staff record that must exist once.
+        self.barred: list[str] = []
         self.balance = 0
         self.table = ""
         self.held_answers: list[str] = []
@@ -51,6 +54,15 @@ class Platform:
         if self.held_answers:
             raise Failed(f"a call met a hold, although nothing was lost: {self.held_answers[0]}")
 
+    def exclude_and_revoke(self, dealer: Client) -> None:
+        """Adds two staff records, and no entry of the log."""
+        player, caller = f"barred-player-{len(self.barred)}", f"barred-caller-{len(self.barred)}"
+        exclusion = {"playerId": player, "caseId": "exclusion", "allowNoWallet": True}
+        for method, fields in ("Staff/SuspendPlayer", exclusion), ("Staff/RevokeTokens", {"name": caller}):
+            request = {"requestId": new_id(), "reason": "A test", **fields}
+            wait_until(f"{method} succeeds", partial(dealer.call, method, **request))
+        self.barred += [player, caller]
+
     def retry_all(self, dealer: Client) -> None:
         for payment in self.acknowledged:
             receive(dealer.send(*payment))
@@ -60,6 +72,10 @@ class Platform:
         expected = Counter(request["requestId"] for _, request in self.acknowledged)
         if booked != expected:
             raise Failed(f"payments are missing: {list(expected - booked)}, or too many: {list(booked - expected)}")
+
+        barred = database.query("SELECT subject FROM staff_records WHERE subject LIKE 'barred-%'").split()
+        if sorted(barred) != sorted(self.barred):
+            raise Failed(f"the staff records are about {barred} instead of {self.barred}")
 
 
 def is_hold(refusal: Refused) -> bool:

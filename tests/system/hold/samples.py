@@ -2,25 +2,44 @@
 
 import random
 
-from model import LOGS, MACHINES, MAX_DEALERS, ROUTES, STEPS, State, advance, begin, is_possible
+from model import (
+    LOGS,
+    MACHINES,
+    MAX_DEALERS,
+    OPTIONS,
+    ROUTES,
+    STEPS,
+    State,
+    advance,
+    begin,
+    is_possible,
+    list_options,
+    split_options,
+)
 
-# These are text, because the sequence of a seed changes with the model. Together they have every step.
+# These are text, because the sequence of a seed changes with the model. Together they have every step and option.
 PINNED = [
     # The same backup twice. The second time, the first pod serves until the dealer with a disk has stored the loss.
     "one-host signed pod,disk backup:pitr restore:running restore:stopped",
     # Nobody has a witness, so only the operator's command holds this room.
     "two-hosts signed pod backup:async failover join:pod restore:stopped switchover",
-    "one-host unsigned disk second-room join:pooled crash leave backup:snapshot restore:elsewhere return",
+    "one-host unsigned disk second-room join:pooled crash leave backup:snapshot restore:elsewhere:outage return",
     # The dealer's connections to the pooler outlast the swap.
-    "pgbouncer signed disk restart backup:template restore:running",
-    "one-host 0.8.0 pod restore:manual pg-upgrade restart-all",
-    "one-host signed pod backup:dump restore:stopped vacuum freeze repack move:dump",
+    "pgbouncer signed disk restart backup:template restore:running:cut",
+    "one-host 0.8.0 pod restore:manual:unmarked pg-upgrade restart-all",
+    "one-host signed pod backup:dump restore:stopped:twice vacuum freeze repack move:dump",
     "two-hosts unsigned pod,pod standby-dealer move:snapshot backup:dump-fresh restore:sleeping",
     "one-host signed disk join:disk restart-dealer move:template move:dump-fresh",
-    "sqlite 0.8.0 disk move-folder backup:no-wal restore:stopped move:file",
-    "sqlite signed pod kill-dealer backup:file restore:stopped",
+    "sqlite 0.8.0 disk move-folder backup:no-wal restore:stopped:damage move:file",
+    "sqlite signed pod kill-dealer backup:file restore:stopped:foreign backup:sqlite3 restore:stopped:stale:newer",
+    # Only the staff records show this loss, and only the lost connections make the dealer look for it.
+    "one-host signed disk neighbour:trial neighbour:copy backup:memory:quiet restore:running",
+    # The restore needs both replaced keys, and neither may be used again.
+    "sqlite signed disk backup:tar rotate:stolen-log rotate:deck restore:stopped rotate:deck",
+    "sqlite signed disk unstamp rotate:log backup:overwrite restore:stopped neighbour:staging move:tar move:sqlite3",
 ]
-STEPS_PER_SEQUENCE = 7
+STEPS_PER_SEQUENCE = 8
+CHANCE_OF_OPTION = 0.25
 
 
 def parse(sequence: str) -> tuple[State, list[str]]:
@@ -28,10 +47,19 @@ def parse(sequence: str) -> tuple[State, list[str]]:
     first = state = begin(route, log, tuple(dealers.split(",")))
 
     for step in steps:
-        if not is_possible(state, step):
-            raise ValueError(f"{step} is not one of the possible steps: {' '.join(list_possible_steps(state))}")
+        plain, options = split_options(step)
+        if not is_possible(state, plain):
+            raise ValueError(f"{plain} is not one of the possible steps: {' '.join(list_possible_steps(state))}")
+        if not set(options) <= set(possible := list_options(state, plain)):
+            raise ValueError(f"{step} can have only these options: {' '.join(possible) or 'none'}")
         state = advance(state, step)
     return first, steps
+
+
+def list_unused_words(steps: set[str]) -> list[str]:
+    """Returns the steps and the options of the model that these steps lack."""
+    used = {word for plain, options in map(split_options, steps) for word in (plain, *options)}
+    return sorted(set(STEPS).union(*OPTIONS.values()) - used)
 
 
 def list_possible_steps(state: State) -> list[str]:
@@ -39,10 +67,16 @@ def list_possible_steps(state: State) -> list[str]:
 
 
 def weigh(state: State, step: str) -> int:
-    """Makes it likely that a backup is restored, and that an absent dealer returns."""
-    if step.startswith("backup:"):
-        return 1 if state.backup else 4
-    return 4 if step.startswith("restore:") or step == "return" else 2 - step.startswith("move:")
+    """Makes it likely that a backup is restored, that a new one follows, and that an absent dealer returns."""
+    match step.partition(":")[0]:
+        case "backup":
+            has_unused_backup = state.backup and (state.backup.follows_restore or not state.was_restored)
+            return 1 if has_unused_backup else 4
+        case "restore" | "return":
+            return 6
+        case "move":
+            return 1
+    return 2
 
 
 def generate(seed: int) -> str:
@@ -55,6 +89,8 @@ def generate(seed: int) -> str:
     state, steps = begin(route, log, dealers), []
     for _ in range(STEPS_PER_SEQUENCE):
         possible = list_possible_steps(state)
-        steps += generator.choices(possible, [weigh(state, step) for step in possible])
+        [plain] = generator.choices(possible, [weigh(state, step) for step in possible])
+        options = [option for option in list_options(state, plain) if generator.random() < CHANCE_OF_OPTION]
+        steps.append(":".join([plain, *options]))
         state = advance(state, steps[-1])
     return " ".join([route, log, ",".join(dealers), *steps])
