@@ -11,8 +11,8 @@ from pathlib import Path
 from installation import Installation
 from programs import Failed, run_program, wait_until
 
-# The manual copies only these files to the other dealers.
-SHARED_FILES = ("deck.key", "tlog.key", "tlog.key.pub")
+# The manual copies only these files to the other dealers. The last one tells them that an appended key was replaced.
+SHARED_FILES = ("deck.key", "tlog.key", "tlog.key.pub", "tlog.key.rotation")
 
 
 def distribute(room: Installation) -> None:

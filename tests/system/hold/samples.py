@@ -68,12 +68,16 @@ def list_possible_steps(state: State) -> list[str]:
 
 def weigh(state: State, step: str) -> int:
     """Makes it likely that a backup is restored, that a new one follows, and that an absent dealer returns."""
+    has_unused_backup = state.backup and (state.backup.follows_restore or not state.was_restored)
     match step.partition(":")[0]:
         case "backup":
-            has_unused_backup = state.backup and (state.backup.follows_restore or not state.was_restored)
-            return 1 if has_unused_backup else 4
-        case "restore" | "return":
-            return 6
+            return 1 if has_unused_backup else 3
+        case "restore":
+            return 6 if has_unused_backup else 2
+        case "leave":
+            return 4
+        case "return":
+            return 12
         case "move":
             return 1
     return 2
