@@ -74,7 +74,7 @@ pub struct Origin {
     pub request_id: String,
     /// A hash of the request, which prevents its ID from being reused for a different request.
     pub request_hash: RequestHash,
-    /// The W3C trace context of the request, or empty.
+    /// The W3C trace context of the request, or empty. It is `repeated` if a restore repeated the request.
     pub trace: String,
 }
 
@@ -124,6 +124,13 @@ pub struct WalletRecord {
     pub transfer: Transfer,
     /// The wallet's balance after the transfer.
     pub balance: Chips,
+}
+
+impl WalletRecord {
+    /// Whether this is a payment that a restore has repeated. A repeated departure also moves chips, but is no payment.
+    pub(crate) fn is_repeated_payment(&self) -> bool {
+        self.origin.trace == REPEATED && self.transfer.kind.table().is_none()
+    }
 }
 
 /// The data needed to verify cards against their hand's deck commitment.
@@ -219,6 +226,13 @@ pub(crate) const PLATFORM: &str = "platform";
 
 /// The prefix of the actor name for a player's own requests. The player's ID follows it.
 pub(crate) const PLAYER: &str = "player:";
+
+/// The caller in the records that `razz-dealer recover` writes. A token or a certificate can have this name too.
+pub(crate) const RECOVER: &str = "recover";
+
+/// The [`Origin::trace`] of a request that a restore has repeated. No caller can forge it, because every release stores
+/// only a valid trace context. Verifiers accept any text in that field, so it needs no new record format.
+pub(crate) const REPEATED: &str = "repeated";
 
 /// The parsed form of [`Origin::actor`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

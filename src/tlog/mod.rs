@@ -9,6 +9,7 @@ pub(crate) mod feed;
 pub(crate) mod hold;
 mod proofs;
 mod release;
+mod room_id;
 mod run;
 mod signing;
 mod successor;
@@ -26,6 +27,7 @@ use hold::Guard;
 use parking_lot::Mutex;
 pub use proofs::LatestCheckpoint;
 pub use release::{keys_for_checkpoint, keys_for_release, keys_for_store, release_time, verifiers_for_releases};
+use room_id::KnownRoom;
 pub(crate) use successor::VerifiedLog;
 pub(crate) use tile::RecentTiles;
 pub(crate) use tiles::Tiles;
@@ -50,6 +52,7 @@ pub struct Log {
     /// was a fork or a failover.
     suspect: Mutex<Option<u64>>,
     recent_tiles: RecentTiles,
+    room: KnownRoom,
     /// The checkpoint whose signatures were verified last, and the result.
     last_verified: Mutex<Option<(String, signing::SigningState)>>,
     hashed: watch::Sender<HashedHead>,
@@ -98,6 +101,7 @@ impl Log {
             known: tokio::sync::Mutex::default(),
             suspect: Mutex::default(),
             recent_tiles: RecentTiles::default(),
+            room: KnownRoom::default(),
             last_verified: Mutex::default(),
             hashed: watch::Sender::default(),
             signed_size: AtomicU64::default(),

@@ -36,6 +36,11 @@ impl Log {
         loop {
             let result = self.advance_and_update_status(SigningPolicy::Continue).await;
             report_problem_if_changed(&result, &mut reported);
+            if result.is_ok() {
+                // Learn the room's ID before an outage can prevent it. After an error, the next turn tries again.
+                _ = self.room_id().await;
+            }
+
             match result {
                 Ok(StepResult { progress: Progress::Backlog, .. }) => tokio::task::yield_now().await,
                 Ok(_) => sleep(TURN_INTERVAL).await,

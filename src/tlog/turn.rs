@@ -46,6 +46,7 @@ impl Log {
         let mut known = self.known.lock().await;
         self.admit().await?;
         let (stored, append_progress) = append_batch_and_read_state(store).await?;
+        self.room.record_leaf_count(stored.leaves);
 
         let signing = self.signing_state(stored.checkpoint.as_deref())?;
         let result = self.hash_and_sign(store, &stored, &signing, policy, &mut known).await;

@@ -13,5 +13,5 @@ mod revocations;
 pub use callers::Callers;
 pub(super) use fresh_keys::KeyRefreshLayer;
 pub(super) use layer::AccessLayer;
-pub(super) use players::{PlayerFields, Requester, authorise};
+pub(super) use players::{PlayerFields, Repeated, Requester, authorise};
 pub(super) use revocations::RevocationPoller;

@@ -12,7 +12,7 @@ use crate::grpc::convert::{self, BadRequest};
 use crate::grpc::status;
 use crate::identity::{Caller, Role};
 use crate::ledger::HOUSE;
-use crate::record::PLATFORM;
+use crate::record::{PLATFORM, REPEATED};
 use crate::{pb, telemetry};
 
 /// The caller of a request, together with the request's headers.
@@ -21,7 +21,12 @@ pub(in crate::grpc) struct Requester {
     pub caller: Arc<Caller>,
     /// The headers of the request.
     metadata: MetadataMap,
+    is_repeated: bool,
 }
+
+/// A request extension that says that a restore repeats the request. Only code in this process can add an extension.
+#[derive(Clone)]
+pub(in crate::grpc) struct Repeated;
 
 impl Requester {
     /// Whether the caller may see who requested an action, a transfer or a change to a table.
@@ -42,8 +47,12 @@ impl Requester {
     pub fn build_request_context(&self, request_id: &str) -> Result<RequestContext, BadRequest> {
         let id = convert::parse_request_id(request_id);
         telemetry::describe_call(|call| call.is_command(id.as_ref().map_or("", RequestId::as_str)));
-        // Store the trace context only if it is valid.
-        let trace = convert::parse_traceparent(self.metadata.as_ref()).map_or_default(|span| span.to_string());
+        let trace = if self.is_repeated {
+            REPEATED.to_owned()
+        } else {
+            // Store the trace context only if it is valid. Otherwise a caller could forge `REPEATED`.
+            convert::parse_traceparent(self.metadata.as_ref()).map_or_default(|span| span.to_string())
+        };
         let (actor, caller) = match &self.caller.player {
             Some(player) => (format!("{PLAYER}{player}"), String::new()),
             None => (PLATFORM.to_owned(), self.caller.name.clone()),
@@ -83,7 +92,7 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
         return Err(status::access::role_missing(&[needed], message));
     }
 
-    let requester = Requester { caller, metadata };
+    let requester = Requester { caller, metadata, is_repeated: extensions.get::<Repeated>().is_some() };
     if let Some(what) = message.platform_only_action()
         && requester.rights() == Rights::TableManager
     {

@@ -4,16 +4,19 @@ use super::fields::BadRequest;
 use super::pages::{decode_token, encode_token, parse_optional};
 use super::tables::timestamp;
 use crate::dealer::{Dealer, DeckKey};
+use crate::evidence::TreeHash;
 use crate::identity::{Caller, Role};
 use crate::pb;
 
-pub fn server_info(caller: &Caller, dealer: &Dealer) -> pb::GetServerInfoResponse {
+pub fn server_info(caller: &Caller, dealer: &Dealer, room_id: Option<TreeHash>) -> pb::GetServerInfoResponse {
     let (lease, lapse) = dealer.lease();
     let lease_status = match lease.renewed_at {
         None => pb::LeaseStatus::None,
         Some(_) if lapse.is_stopped() => pb::LeaseStatus::Lapsed,
         Some(_) => pb::LeaseStatus::Held,
     };
+    let has_link = dealer.store().parts().link().is_some();
+    let database_type = if has_link { pb::DatabaseType::Postgres } else { pb::DatabaseType::Sqlite };
 
     pb::GetServerInfoResponse {
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -25,6 +28,8 @@ pub fn server_info(caller: &Caller, dealer: &Dealer) -> pb::GetServerInfoRespons
         sandbox: dealer.is_sandbox(),
         lease_status: lease_status.into(),
         lease_renew_time: lease.renewed_at.filter(|at| at.is_in_range()).map(timestamp),
+        room_id: room_id.map_or_default(|id| id.to_string()),
+        database_type: database_type.into(),
     }
 }
 

@@ -143,6 +143,7 @@ pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Mi
         table_id: kind.table().map_or_default(|(table, _)| table.to_string()),
         seat: kind.seat().map_or(0, seat_number),
         seized: record.is_seizure(),
+        may_have_arrived_before: record.is_repeated_payment(),
         request_id: record.origin.request_id,
         currency: record.transfer.currency.to_string(),
         reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),

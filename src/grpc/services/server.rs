@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::lists::authorise_list;
-use crate::dealer::{Dealer, run_to_completion};
+use crate::dealer::{Dealer, DealerError, run_to_completion};
 use crate::grpc::access;
 use crate::grpc::convert::{self, ValidateAll};
 use crate::pb;
@@ -20,7 +20,8 @@ impl ServerService for ServerApi {
         request: Request<pb::GetServerInfoRequest>,
     ) -> Result<Response<pb::GetServerInfoResponse>, Status> {
         let (requester, _) = access::authorise(request)?;
-        Ok(Response::new(convert::server_info(&requester.caller, &self.0)))
+        let room_id = self.0.log().room_id().await.map_err(DealerError::from)?;
+        Ok(Response::new(convert::server_info(&requester.caller, &self.0, room_id)))
     }
 
     async fn list_deck_keys(

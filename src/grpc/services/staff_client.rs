@@ -10,7 +10,7 @@ use super::staff::StaffApi;
 use super::table::TableApi;
 use super::wallet::WalletApi;
 use crate::dealer::Dealer;
-use crate::grpc::access::{Callers, RevocationPoller};
+use crate::grpc::access::{Callers, Repeated, RevocationPoller};
 use crate::grpc::convert::BadRequest;
 use crate::grpc::layers::connect::read_json::{Members, to_message};
 use crate::identity::Caller;
@@ -20,7 +20,7 @@ use crate::pb::staff_service_server::StaffService;
 use crate::pb::table_service_server::TableService;
 use crate::pb::wallet_service_server::WalletService;
 
-/// Calls a dealer in this process, as a named caller who may do everything.
+/// Calls a dealer in this process, as a named caller who may do everything. Its records are marked as repeated.
 pub(crate) struct StaffClient {
     caller: Arc<Caller>,
     hands: DealerApi,
@@ -99,6 +99,7 @@ impl StaffClient {
     fn wrap<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         request.extensions_mut().insert(Arc::clone(&self.caller));
+        request.extensions_mut().insert(Repeated);
         request
     }
 

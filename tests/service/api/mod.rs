@@ -25,6 +25,7 @@ mod reasons;
 mod rejected_commands;
 mod retries;
 mod retry_responses;
+mod room_id;
 mod safe_tables;
 mod seats;
 mod settings;

@@ -341,3 +341,15 @@ pub fn verify_at(rules: &TokenRules, keys: &TokenKeys, token: &str, now: i64) ->
     verified.caller.time_left(Micros(now))?;
     Ok(Caller::clone(&verified.caller))
 }
+
+#[tokio::test]
+async fn no_caller_can_mark_a_payment_as_repeated() {
+    let server = AuthServer::start().await;
+    let mut client = server.client(&[Role::Cashier], "recover").await;
+    let mut request = tonic::Request::new(support::requests::deposit(1, 5));
+    request.metadata_mut().insert("traceparent", "repeated".parse().expect("a header"));
+
+    let response = client.wallets.deposit(request).await.expect("paid in").into_inner();
+
+    assert!(!response.transfer.expect("a transfer").may_have_arrived_before);
+}
