@@ -1,7 +1,8 @@
 //! Selects the case of a suspension, a reinstatement or a seizure.
 
 use crate::dealer::error::{DealerError, InvalidFields};
-use crate::store::staff::{SHARED_CASE, StaffRecord, StaffRequest, is_unnamed_case};
+use crate::record::{RECOVER, RequestHash};
+use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord, StaffRequest, is_unnamed_case};
 
 /// The number of IDs that an error lists. A long error would not fit into the response headers.
 const MAX_LISTED: usize = 10;
@@ -29,6 +30,26 @@ pub(super) fn select_existing_case(request: &StaffRequest, open: &[StaffRecord])
 /// retry matches on a dealer of any version.
 pub(super) fn with_case(request: &StaffRequest, id: &str) -> StaffRequest {
     StaffRequest { case_id: stored_case_id(id).to_owned(), ..request.clone() }
+}
+
+/// Whether `request` is a retry of `original`, which has its request ID. `hash_in_case` computes the hash that the
+/// request would have with another case ID.
+///
+/// A restore repeats a reinstatement or a seizure with the ID of its case, because other cases may be open by then. If
+/// the caller sent no ID, its retry therefore has another hash than the repeated request.
+pub(super) fn is_retry_of(
+    original: &StaffRequest,
+    request: &StaffRequest,
+    hash_in_case: impl Fn(&str) -> RequestHash,
+) -> bool {
+    if original.hash == request.hash {
+        return true;
+    }
+
+    let may_have_gained_case_id = original.caller == RECOVER
+        && matches!(original.kind, StaffKind::Reinstate | StaffKind::Seize)
+        && is_unnamed_case(&original.case_id);
+    may_have_gained_case_id && request.hash == hash_in_case("") && original.hash == hash_in_case(&original.case_id)
 }
 
 pub(super) fn stored_case_id(id: &str) -> &str {

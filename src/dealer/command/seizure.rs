@@ -1,7 +1,7 @@
 //! Seizures. A seizure is a withdrawal that no suspension blocks, and that is committed together with a staff record.
 
 use super::MAX_ATTEMPTS;
-use super::cases::{invalid_case, quote_case, select_existing_case, stored_case_id};
+use super::cases::{invalid_case, is_retry_of, quote_case, select_existing_case, stored_case_id};
 use super::context::RequestContext;
 use super::prepare::prepare_transfer;
 use super::wallets::{Payment, find_original_payment};
@@ -90,7 +90,8 @@ impl Seizure<'_> {
     /// of the wallet or a staff record of the player has used the ID for another request.
     async fn find_original(&self, state: &State, epoch: Epoch) -> Result<Option<(StaffRecord, Payment)>, DealerError> {
         let record = state.store.parts().staff.staff_records(StaffQuery::Request(&self.request), 1).await?.pop();
-        if record.as_ref().is_some_and(|record| record.request.hash != self.request.hash) {
+        let hash_in_case = |case_id: &str| seizure_staff_hash(&self.withdrawal, case_id, &self.request.reason);
+        if record.as_ref().is_some_and(|record| !is_retry_of(&record.request, &self.request, hash_in_case)) {
             return Err(DealerError::RequestIdReused);
         }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::cases::{invalid_case, select_existing_case, stored_case_id, with_case};
+use super::cases::{invalid_case, is_retry_of, select_existing_case, stored_case_id, with_case};
 use super::context::RequestContext;
 use super::retry;
 use crate::dealer::Dealer;
@@ -10,7 +10,7 @@ use crate::dealer::error::DealerError;
 use crate::dealer::state::State;
 use crate::engine::PlayerId;
 use crate::ledger::{HOUSE, WalletKey};
-use crate::record::request_hash;
+use crate::record::{RequestHash, request_hash};
 use crate::store::staff::{StaffKind, StaffQuery, StaffRecord, StaffRequest, unnamed_case_id};
 use crate::store::{StoreError, WalletFilter};
 use crate::telemetry;
@@ -22,21 +22,25 @@ impl RequestContext {
     /// no case.
     #[doc(hidden)]
     pub fn staff_request(&self, kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> StaffRequest {
-        let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
-        // Leave an empty `case_id` out of the hash, as in the stored hashes of release 0.2.0.
-        if !stored_case_id(case_id).is_empty() {
-            fields.push(case_id.as_bytes());
-        }
         StaffRequest {
             kind,
             subject: subject.to_owned(),
             reason: reason.to_owned(),
             caller: self.caller.clone(),
             id: self.request_id.as_str().to_owned(),
-            hash: request_hash(kind.name(), &fields).to_vec(),
+            hash: hash_staff_request(kind, subject, reason, case_id).to_vec(),
             case_id: case_id.to_owned(),
         }
     }
+}
+
+fn hash_staff_request(kind: StaffKind, subject: &str, reason: &str, case_id: &str) -> RequestHash {
+    let mut fields = vec![subject.as_bytes(), reason.as_bytes()];
+    // Leave an empty `case_id` out of the hash, as in the stored hashes of release 0.2.0.
+    if !stored_case_id(case_id).is_empty() {
+        fields.push(case_id.as_bytes());
+    }
+    request_hash(kind.name(), &fields)
 }
 
 #[doc(hidden)]
@@ -154,7 +158,8 @@ async fn find_original_record(state: &State, request: &StaffRequest) -> Result<O
     let Some(original) = state.store.parts().staff.staff_records(StaffQuery::Request(request), 1).await?.pop() else {
         return Ok(None);
     };
-    if original.request.hash != request.hash {
+    let hash_in_case = |case_id: &str| hash_staff_request(request.kind, &request.subject, &request.reason, case_id);
+    if !is_retry_of(&original.request, request, hash_in_case) {
         return Err(DealerError::RequestIdReused);
     }
 

@@ -131,3 +131,19 @@ async fn retry_without_an_id_succeeds_when_several_cases_are_open(db: &TestDb) {
     server.stop().await;
     db.reconcile().await;
 }
+
+#[tokio::test]
+async fn request_without_an_id_is_no_retry_of_a_caller_that_named_the_case() {
+    let mut server = TestServer::start().await;
+    server.deposit(1, 100).await;
+    let case_id = open_case(&mut server.client, 1, "").await;
+    let staff = &mut server.client.staff;
+    let (seizure, reinstatement) = (seize(1), reinstate(1));
+    staff.seize_chips(pb::SeizeChipsRequest { case_id: case_id.clone(), ..seizure.clone() }).await.expect("seized");
+    staff.reinstate_player(pb::ReinstatePlayerRequest { case_id, ..reinstatement.clone() }).await.expect("reinstated");
+
+    let reasons =
+        [error_reason(staff.seize_chips(seizure).await), error_reason(staff.reinstate_player(reinstatement).await)];
+
+    assert_eq!(reasons, ["REQUEST_ID_REUSED"; 2]);
+}

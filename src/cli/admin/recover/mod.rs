@@ -34,7 +34,7 @@ use crate::tlog::hold::Witness;
 use crate::world::World;
 
 /// The caller in the records that this command writes.
-const CALLER: &str = "recover";
+const CALLER: &str = crate::record::RECOVER;
 
 /// All options of `recover`.
 #[derive(Clone, Debug, clap::Args)]

@@ -3,6 +3,7 @@
 mod kills;
 mod lines;
 mod refusals;
+mod repeated;
 mod room;
 
 use std::fs;
