@@ -13,6 +13,7 @@ import { milliseconds } from "./input.js";
 import { Link, type Token } from "./link.js";
 import { Omissions } from "./pages.js";
 import { Backoff } from "./retry.js";
+import { CHECK_MS } from "./room.js";
 import { Routes } from "./routing.js";
 import { Scope } from "./scope.js";
 import { StreamState } from "./stream-state.js";
@@ -221,10 +222,12 @@ export class Caller {
     const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
     const added = readHeaders(this.options.headers);
     const attempt = await this.link.attempt(this.routes.tableOf(request), failures, scope, leftMs());
-    const { transport, headers, signal, onResponse, fail, end } = attempt;
+    const { transport, headers, signal, checkRoom, onResponse, fail, end } = attempt;
 
     try {
       const metadata = { ...added, ...headers };
+      if (checkRoom) await checkRoom(metadata, leftMs());
+
       const ask = () => transport.unary(method, signal, leftMs(), metadata, request);
       const { message } = await scope.wait(ask, leftMs(), late);
       onResponse();
@@ -249,10 +252,12 @@ export class Caller {
     const late = () => Promise.reject(failure(Code.Unavailable, `the stream was silent for ${limitMs} ms`));
     const added = readHeaders(this.options.headers);
     const attempt = await this.link.attempt(this.routes.tableOf(request), failures, scope, this.timeoutMs);
-    const { transport, headers, signal, onResponse, fail, end } = attempt;
+    const { transport, headers, signal, checkRoom, onResponse, fail, end } = attempt;
 
     try {
       const metadata = { ...added, ...headers };
+      if (checkRoom) await checkRoom(metadata, CHECK_MS);
+
       const open = () => transport.stream(method, signal, undefined, metadata, createAsyncIterable([request]));
       const response = await scope.wait(open, limitMs, late);
       const messages = response.message[Symbol.asyncIterator]();

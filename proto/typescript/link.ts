@@ -3,7 +3,9 @@
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { Endpoint, Endpoints } from "./endpoints.js";
 import { failure, RazzError } from "./errors.js";
+import { methods } from "./gen/api.js";
 import { typeOf, wrongToken } from "./input.js";
+import { willNameRoomLater } from "./room.js";
 import type { Scope } from "./scope.js";
 
 /** The dealer's limit on concurrent streams per connection. */
@@ -11,14 +13,23 @@ const CALLS_PER_CONNECTION = 100;
 
 export type Token = string | (() => string | Promise<string>);
 type Metadata = Record<string, string>;
-/** A retired connection gets no new calls, and is closed when its last call ends. */
-type Connection = ReturnType<Endpoint["connect"]> & { endpoint: Endpoint; calls: number; isRetired: boolean };
+
+interface Connection extends ReturnType<Endpoint["connect"]> {
+  endpoint: Endpoint;
+  calls: number;
+  /** A retired connection gets no new calls, and is closed when its last call ends. */
+  isRetired: boolean;
+  /** Whether the dealer must name its room before it gets a call on this connection. */
+  needsRoomCheck: boolean;
+}
 
 /** The connection and headers that one attempt of a call uses. */
 interface Attempt {
   transport: Transport;
   headers: Metadata;
   signal: AbortSignal;
+  /** Set if the dealer must name its room first. Asks for it, and throws if that is not the client's room. */
+  checkRoom?: (metadata: Metadata, limitMs: number) => Promise<void>;
   /** Records that the dealer has responded. */
   onResponse(): void;
   /**
@@ -100,7 +111,19 @@ export class Link {
 
     scope.onCancel = end;
     const onResponse = () => remedies.onResponse();
-    return { transport: connection.transport, headers, signal: controller.signal, onResponse, fail, end };
+    const { transport } = connection;
+    const { signal } = controller;
+
+    const askForRoom = async (metadata: Metadata, checkMs: number) => {
+      const ask = () => transport.unary(methods.getServerInfo, signal, checkMs, metadata, {});
+      const late = () => Promise.reject(failure(Code.DeadlineExceeded, "the answer did not come in time"));
+      const { message } = await scope.wait(ask, checkMs, late);
+      onResponse();
+      this.endpoints.requireSameRoom(endpoint, message);
+      connection.needsRoomCheck = willNameRoomLater(message);
+    };
+    const checkRoom = connection.needsRoomCheck ? askForRoom : undefined;
+    return { transport, headers, signal, checkRoom, onResponse, fail, end };
   }
 
   close(): void {
@@ -113,7 +136,8 @@ export class Link {
     const usable = [...this.connections].find(
       (each) => each.endpoint === endpoint && !each.isRetired && each.calls < CALLS_PER_CONNECTION,
     );
-    const connection = usable ?? { ...endpoint.connect(), endpoint, calls: 0, isRetired: false };
+    const needsRoomCheck = this.endpoints.hasSeveral;
+    const connection = usable ?? { ...endpoint.connect(), endpoint, calls: 0, isRetired: false, needsRoomCheck };
     this.connections.add(connection);
     connection.calls += 1;
     return connection;

@@ -13,6 +13,7 @@ import grpc
 import grpc.aio
 from google.protobuf.message import Message
 
+from ..server_service_pb2 import GetServerInfoResponse
 from ..wallet_service_pb2 import GetWalletResponse
 from .address import list_addresses, parse_address
 from .arguments import check_callback, check_token, lists_parameters
@@ -21,6 +22,7 @@ from .headers import HeaderSource, read_headers
 from .link import Attempt, Headers, Link
 from .options import Options, log_retry
 from .pages import ListState
+from .room import CHECK_SECONDS, GET_SERVER_INFO
 from .routing import Routes
 from .scope import Scope
 from .state import CallState, StreamState
@@ -203,6 +205,7 @@ class AsyncCaller:
         added = read_headers(self._options.headers)
         attempt = await self._acquire(request, state.failures, scope, state.deadline - monotonic())
         try:
+            await self._check_room(attempt, added, state.deadline - monotonic(), scope)
             send: Any = attempt.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
             call = scope.call = send(request, timeout=state.deadline - monotonic(), metadata=attempt.headers + added)
             answer: M | None = await scope.wait(lambda: call)
@@ -212,6 +215,14 @@ class AsyncCaller:
             raise error from error.__cause__
         finally:
             await self._release(attempt, scope)
+
+    async def _check_room(self, attempt: Attempt[grpc.aio.Channel], added: Headers, limit: float, scope: Scope) -> None:
+        """Asks a new connection's dealer for its room, and raises a `RazzError` if that is not the client's room."""
+        if attempt.connection.needs_room_check:
+            ask: Any = attempt.channel.unary_unary(GET_SERVER_INFO, bytes, GetServerInfoResponse.FromString)
+            call = scope.call = ask(b"", timeout=limit, metadata=attempt.headers + added)
+            info: GetServerInfoResponse | None = await scope.wait(lambda: call)
+            self._link.check_room(attempt, self._received(attempt, info))
 
     async def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> AsyncIterator[M]:
         state = ListState(request)
@@ -257,6 +268,7 @@ class AsyncCaller:
         request = state.request
         attempt = await self._acquire(request, state.failures, scope, token_limit)
         try:
+            await self._check_room(attempt, added, CHECK_SECONDS, scope)
             send: Any = attempt.channel.unary_stream(state.path, type(request).SerializeToString, response.FromString)
             call = scope.call = send(request, metadata=attempt.headers + added)
 

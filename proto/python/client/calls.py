@@ -10,6 +10,7 @@ from typing import Any, TypeVar
 import grpc
 from google.protobuf.message import Message
 
+from ..server_service_pb2 import GetServerInfoResponse
 from ..wallet_service_pb2 import GetWalletResponse
 from .address import Address, list_addresses, parse_address
 from .arguments import check_callback, check_token, lists_parameters
@@ -19,6 +20,7 @@ from .link import Attempt, Headers, Link
 from .options import Options, log_retry
 from .pages import ListState
 from .reading import Reader
+from .room import CHECK_SECONDS, GET_SERVER_INFO
 from .routing import Routes
 from .state import CallState, StreamState
 from .withdrawal import GET_WALLET
@@ -193,9 +195,17 @@ class Caller:
         """Sends a unary call once, without retrying."""
         added = read_headers(self._options.headers)
         with self._attempt(request, state.failures) as attempt:
+            self._check_room(attempt, added, state.deadline - monotonic())
             send = attempt.channel.unary_unary(path, type(request).SerializeToString, response.FromString)
             answer = send(request, timeout=state.deadline - monotonic(), metadata=attempt.headers + added)
             return self._received(attempt, answer)
+
+    def _check_room(self, attempt: Attempt[grpc.Channel], added: Headers, limit: float) -> None:
+        """Asks a new connection's dealer for its room, and raises a `RazzError` if that is not the client's room."""
+        if attempt.connection.needs_room_check:
+            ask = attempt.channel.unary_unary(GET_SERVER_INFO, bytes, GetServerInfoResponse.FromString)
+            info = ask(b"", timeout=limit, metadata=attempt.headers + added)
+            self._link.check_room(attempt, self._received(attempt, info))
 
     def _pages(self, path: str, request: Message, response: type[M], timeout: float | None) -> Iterator[M]:
         state = ListState(request)
@@ -248,6 +258,7 @@ class Caller:
         added = read_headers(self._options.headers)
 
         def start(attempt: Attempt[grpc.Channel]) -> Any:
+            self._check_room(attempt, added, CHECK_SECONDS)
             send = attempt.channel.unary_stream(state.path, type(state.request).SerializeToString, response.FromString)
             return send(state.request, metadata=attempt.headers + added)
 

@@ -1,15 +1,20 @@
 """Chooses the dealer for each attempt, following docs/api/libraries.md#several-dealers."""
 
+import logging
 from collections.abc import Callable
 from threading import Event, RLock, Thread
+from time import monotonic
 from typing import TypeVar
 
 import grpc
 
+from ..server_service_pb2 import GetServerInfoResponse
 from .address import Address
 from .arguments import wrong_type
+from .errors import RazzError
 from .proxy import channel_options, split_target
 from .remedies import CA_OPTION, CERTIFICATE_OPTION, Remedies
+from .room import Room
 
 OPTIONS = (
     # Without this option, all channels to the same address would share one connection.
@@ -23,6 +28,9 @@ PING_OPTIONS = ("grpc.keepalive_time_ms", "grpc.keepalive_timeout_ms", "grpc.htt
 PING_MS = 10_000
 # If another dealer can take over, a dead one must be noticed within a player's turn. This also limits connecting.
 FAILOVER_MS = 2_000
+
+# How long a dealer of another room gets no calls before it is asked again. Its operator may correct it.
+EXCLUSION_SECONDS = 30
 
 PROBE_INTERVAL = 1
 # A `grpc.health.v1.HealthCheckRequest` for the dealer's readiness, and the response that means SERVING.
@@ -52,6 +60,12 @@ class Endpoint:
         self._has_alternative = has_alternative
         self.remedies = Remedies(has_tls, opt_out=f"http://{self.target}" if is_tls_for_token and not tls else None)
         self.is_down = self.is_probed = False
+        self.excluded_until = 0.0
+
+    @property
+    def is_excluded(self) -> bool:
+        """Whether the dealer was recently found to serve another room."""
+        return monotonic() < self.excluded_until
 
     def open(self, insecure_channel: Callable[..., Channel], secure_channel: Callable[..., Channel]) -> Channel:
         options: list[tuple[str, int | str]] = [*OPTIONS, *channel_options(self.target)]
@@ -93,16 +107,32 @@ class Endpoints:
         self.all = [Endpoint(by_name[name], has_token, tls, len(by_name) > 1) for name in sorted(by_name)]
         self._closed = closed
         self._lock = RLock()
+        self._room = Room()
 
     def choose(self, table_id: str | None, failures: int) -> Endpoint:
         """Returns the dealer for a call that has already failed `failures` times."""
         first = int(table_id[-8:], 16) % len(self.all) if table_id else 0
         in_order = self.all[first:] + self.all[:first]
+        in_order = [endpoint for endpoint in in_order if not endpoint.is_excluded] or in_order
 
         # One failure does not move a table, but a dealer can be ready and still be too busy for this call.
         if ready := [endpoint for endpoint in in_order if not endpoint.is_down]:
             return ready[failures // 2 % len(ready)]
         return in_order[failures % len(in_order)]
+
+    def require_same_room(self, endpoint: Endpoint, info: GetServerInfoResponse) -> None:
+        """If the dealer serves another room, excludes it, and raises an error after which the call is retried."""
+        if self._room.admit(endpoint.target, info):
+            return
+
+        problem = (
+            f"the dealer at {endpoint.target} serves another room than this client's first dealer, so it gets no "
+            "calls. All addresses of a client must lead to dealers of one Postgres database"
+        )
+        if not endpoint.is_excluded:
+            logging.getLogger("razz.dealer").warning(problem)
+        endpoint.excluded_until = monotonic() + EXCLUSION_SECONDS
+        raise RazzError(grpc.StatusCode.UNAVAILABLE, problem)
 
     def suspect(self, endpoint: Endpoint, *, is_down: bool) -> None:
         """Probes a dealer until it is ready. No call waits for a dealer that may be dead."""

@@ -8,10 +8,12 @@ from typing import Generic, TypeVar
 
 import grpc
 
+from ..server_service_pb2 import GetServerInfoResponse
 from .address import Address
 from .arguments import wrong_token
 from .endpoints import Endpoint, Endpoints
 from .errors import RazzError, cancelled, unpack
+from .room import will_name_room_later
 
 # The dealer's limit on concurrent streams per connection.
 CALLS_PER_CONNECTION = 100
@@ -27,6 +29,8 @@ class Connection(Generic[Channel]):
     calls: int = 0
     # A retired connection gets no new calls, and is closed when its last call ends.
     is_retired: bool = False
+    # Whether the dealer must name its room before it gets a call on this connection.
+    needs_room_check: bool = False
 
 
 @dataclass
@@ -98,10 +102,16 @@ class Link(Generic[Channel]):
             connection = next((each for each in current if each.calls < CALLS_PER_CONNECTION), None)
             if connection is None or is_exclusive:
                 connection = Connection(endpoint, endpoint.open(*self._channel_makers), is_retired=is_exclusive)
+                connection.needs_room_check = len(self.endpoints.all) > 1
                 self._connections.append(connection)
 
             connection.calls += 1
             return Attempt(connection, headers, table_id)
+
+    def check_room(self, attempt: Attempt[Channel], info: GetServerInfoResponse) -> None:
+        """Raises a `RazzError` if the attempt's dealer, which has sent `info`, serves another room."""
+        self.endpoints.require_same_room(attempt.connection.endpoint, info)
+        attempt.connection.needs_room_check = will_name_room_later(info)
 
     def fail(self, attempt: Attempt[Channel], cause: grpc.RpcError | RazzError) -> RazzError:
         """Converts `cause` to a `RazzError`, and stops using the dealer, connection or token if it is to blame.

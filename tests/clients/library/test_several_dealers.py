@@ -6,11 +6,12 @@ import subprocess
 import sys
 import unittest
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from threading import Thread
 from uuid import uuid4
 
 import razz.dealer.v1 as razz
+from relay import Relay
 from stage import PATIENCE_SECONDS, Stage, eventually
 
 COMMAND = sys.argv[1:]
@@ -61,13 +62,19 @@ def run_site(addresses: list[str], token: str | None = None) -> Iterator[Site]:
 class SeveralDealers(unittest.TestCase):
     def test_each_table_goes_to_the_dealer_that_the_manual_names(self) -> None:
         # These share no database, so a table's calls and its stream work only if all reach the same one.
-        sandboxes = sorted((self.enterContext(razz.Sandbox()) for _ in range(3)), key=lambda it: it.address)
-        for sandbox in sandboxes:
+        # The relays hide that from the library.
+        sandboxes: dict[str, razz.Sandbox] = {}
+        for _ in range(3):
+            sandbox = self.enterContext(razz.Sandbox())
+            info = razz.GetServerInfoResponse(room_id="one", database_type=razz.DATABASE_TYPE_POSTGRES)
+            sandboxes[self.enterContext(closing(Relay(sandbox.address, info))).address] = sandbox
             for player in ("ann", "bob"):
                 sandbox.client.deposit(player_id=player, amount=10**7)
+        addresses = sorted(sandboxes)
 
-        with run_site([sandboxes[index].address for index in (1, 2, 0, 1)]) as site:
-            for index, sandbox in enumerate(sandboxes):
+        with run_site([addresses[index] for index in (1, 2, 0, 1)]) as site:
+            for index, address in enumerate(addresses):
+                sandbox = sandboxes[address]
                 expected = [table for table in site.tables if int(table[-8:], 16) % 3 == index]
                 self.assertCountEqual([table.table_id for table in sandbox.client.each.list_tables()], expected)
 
