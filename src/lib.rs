@@ -68,6 +68,7 @@ mod console;
 mod cutter;
 mod lab;
 mod lists;
+mod restore;
 
 #[doc(hidden)]
 pub mod internal;

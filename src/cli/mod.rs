@@ -14,7 +14,6 @@ mod audit;
 mod bytes;
 mod console_server;
 mod exit;
-mod files;
 mod help;
 mod lab;
 mod named;
@@ -41,6 +40,7 @@ pub use output::{format_error_chain, print_final_error};
 pub use parse::parse;
 pub use play::{bots, demo, watch};
 
+use crate::os::files;
 use crate::{os, telemetry};
 
 /// The command line of `razz-dealer`.

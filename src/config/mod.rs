@@ -209,17 +209,30 @@ impl LogKeysConfig {
 pub struct WitnessConfig {
     /// The file in which the dealer remembers how far its database has come, so that it never serves an earlier state.
     /// Never restore this file from a backup. The default is the path of the log key, or else of the deck key, with
-    /// `.witness` appended. Set this if that folder is read-only.
+    /// `.witness` appended. Set this if that folder is read-only, or if no key is in a file: `serve` does not start without
+    /// a witness file that it can write. With `none`, it keeps no file, and notices fewer losses after a restart.
     #[arg(long, env = "RAZZ_WITNESS_FILE", value_name = "FILE",
           value_parser = OsStringValueParser::new().map(PathBuf::from))]
     witness_file: Option<PathBuf>,
 }
 
 impl WitnessConfig {
-    /// Returns the path. An empty value counts as none, because scripts often pass on unset variables.
-    pub(crate) fn file(&self) -> Option<&Path> {
-        self.witness_file.as_deref().filter(|path| !path.is_empty())
+    /// An empty value counts as the default, because scripts often pass on unset variables.
+    pub(crate) fn choice(&self) -> WitnessChoice<'_> {
+        match self.witness_file.as_deref().filter(|path| !path.is_empty()) {
+            None => WitnessChoice::BesideKey,
+            Some(path) if path == Path::new("none") => WitnessChoice::None,
+            Some(path) => WitnessChoice::File(path),
+        }
     }
+}
+
+/// Where a dealer keeps its witness.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum WitnessChoice<'a> {
+    BesideKey,
+    File(&'a Path),
+    None,
 }
 
 /// Postgres connection options. As in libpq, the TLS settings are URL parameters: `sslmode`, `sslrootcert`, `sslcert`

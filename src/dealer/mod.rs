@@ -120,15 +120,17 @@ impl Dealer {
     #[doc(hidden)]
     #[must_use]
     pub fn with_log_keys(self, keys: Vec<Signer>) -> Dealer {
-        let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys).with_guard(self.guard().cloned()));
+        let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys));
+        self.guard().inspect(|guard| log.set_guard(guard));
         Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
     }
 
-    /// Makes every commit and signature wait until `guard` has accepted the database.
-    pub(crate) fn with_guard(self, guard: Arc<Guard>) -> Dealer {
-        self.state.guard.get_or_init(|| guard);
-        let keys = self.log.keys().to_vec();
-        self.with_log_keys(keys)
+    /// Makes every commit and signature wait until a guard has accepted the database, and returns that guard. It is
+    /// `guard`, unless the dealer already has one.
+    pub(crate) fn set_guard(&self, guard: Arc<Guard>) -> &Arc<Guard> {
+        let guard = self.state.guard.get_or_init(|| guard);
+        self.log.set_guard(guard);
+        guard
     }
 
     pub(crate) fn guard(&self) -> Option<&Arc<Guard>> {

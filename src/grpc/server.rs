@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::ensure;
-use futures_util::future::maybe_done;
+use futures_util::future::{maybe_done, select};
 use tokio::net::TcpListener;
+use tokio::sync::oneshot;
 use tonic::body::Body;
 use tonic::codegen::http::{HeaderValue, Response};
 use tonic::service::Routes;
@@ -35,7 +36,7 @@ use super::services::health::{self, Health};
 use super::{services, status};
 use crate::dealer::Dealer;
 use crate::network::loopback::is_loopback_address;
-use crate::store::Writable;
+use crate::store::{StoreError, Writable};
 use crate::telemetry::Gauges;
 
 /// For this long, connections stay in the listener's queue while the dealer starts. So a probe that is sent right after
@@ -154,7 +155,9 @@ impl From<TcpListener> for Incoming {
 /// automatic deals, run [`Dealer::run_jobs`] alongside it, as the [crate's example](crate) does.
 ///
 /// # Errors
-/// If the listener is not on loopback, and [`Incoming::with_callers`] has not said who may call.
+/// If the listener is not on loopback, and [`Incoming::with_callers`] has not said who may call. Also if the room is
+/// held, as after a restore of the database. The error then says what to do. Create a new dealer when the hold has
+/// ended.
 pub fn serve(
     incoming: impl Into<Incoming>,
     dealer: Arc<Dealer>,
@@ -166,11 +169,30 @@ pub fn serve(
 
 fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>) -> BoxFuture<anyhow::Result<()>> {
     Box::pin(async move {
-        tokio::select! {
-            served = serve_calls(incoming, Arc::clone(&dealer), None, stop) => served,
-            () = Arc::clone(&dealer).feed_watchers() => Ok(()),
-            () = dealer.log().run() => Ok(()),
-        }
+        let server = Server::new(&incoming).await?;
+        let (close, closed) = oneshot::channel::<()>();
+        let stop = Box::pin(async move { drop(select(stop, closed).await) });
+        let mut listen = Box::pin(server.listen(incoming, stop));
+
+        let play = Box::pin(async {
+            tokio::select! {
+                opened = async { anyhow::Ok(server.open(Arc::clone(&dealer), None).await?.await) } => opened,
+                () = Arc::clone(&dealer).feed_watchers() => Ok(()),
+                () = dealer.log().run() => Ok(()),
+            }
+        });
+        let hold = tokio::select! {
+            () = &mut listen => return Ok(()),
+            ended = Box::pin(dealer.run_unless_held(play)) => match ended {
+                Ok(ended) => return ended,
+                Err(hold) => hold.to_string(),
+            },
+        };
+
+        server.hold(hold.clone()).await;
+        drop(close);
+        listen.await;
+        Err(StoreError::RoomHeld(hold).into())
     })
 }
 

@@ -3,6 +3,7 @@
 //!
 //! Permissions are Unix modes everywhere. Windows distinguishes only whether a mode is [private](is_private).
 
+pub(crate) mod files;
 pub(crate) mod input;
 mod temp_folder;
 #[cfg(unix)]

@@ -18,8 +18,8 @@ mod tiles;
 mod turn;
 pub mod watcher;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 pub use error::LogError;
@@ -44,7 +44,7 @@ pub struct Log {
     /// The signing keys, which all have the same name.
     keys: Vec<Signer>,
     /// Decides whether the database may be used, and learns each head for its witness.
-    guard: Option<Arc<Guard>>,
+    guard: OnceLock<Arc<Guard>>,
     /// The largest durable tree that this process has verified. The log must always extend this tree. The lock is held
     /// while `Log::run_once` runs.
     known: tokio::sync::Mutex<Head>,
@@ -97,7 +97,7 @@ impl Log {
         Log {
             store,
             keys,
-            guard: None,
+            guard: OnceLock::new(),
             known: tokio::sync::Mutex::default(),
             suspect: Mutex::default(),
             recent_tiles: RecentTiles::default(),
@@ -111,17 +111,14 @@ impl Log {
         }
     }
 
-    pub(crate) fn with_guard(self, guard: Option<Arc<Guard>>) -> Log {
-        Log { guard, ..self }
-    }
-
-    pub(crate) fn keys(&self) -> &[Signer] {
-        &self.keys
+    /// Only the first guard that is set has any effect.
+    pub(crate) fn set_guard(&self, guard: &Arc<Guard>) {
+        self.guard.get_or_init(|| Arc::clone(guard));
     }
 
     /// Succeeds if what was read from the log may leave this process.
     pub(crate) async fn admit(&self) -> Result<(), StoreError> {
-        let Some(guard) = &self.guard else { return Ok(()) };
+        let Some(guard) = self.guard.get() else { return Ok(()) };
         guard.admit().await
     }
 

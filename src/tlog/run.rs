@@ -123,7 +123,7 @@ impl Log {
     async fn advance_and_update_status(&self, policy: SigningPolicy) -> Result<StepResult, LogError> {
         let began = Stopwatch::start();
         let mut result = self.advance_log(policy).await;
-        if let (Err(LogError::Forked(_)), Some(guard)) = (&result, &self.guard) {
+        if let (Err(LogError::Forked(_)), Some(guard)) = (&result, self.guard.get()) {
             // If the fork is a loss, the dealer is held, and reports only that.
             result = guard.recheck().await.map_err(LogError::from).and(result);
         }

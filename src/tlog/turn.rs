@@ -50,7 +50,7 @@ impl Log {
 
         let signing = self.signing_state(stored.checkpoint.as_deref())?;
         let result = self.hash_and_sign(store, &stored, &signing, policy, &mut known).await;
-        if let Some(guard) = &self.guard {
+        if let Some(guard) = self.guard.get() {
             guard.record_head(*known);
         }
 
@@ -123,7 +123,7 @@ impl Log {
         // A signature or resume token must never cover a leaf that a failover could lose. Wait until the standby has
         // everything that was read, and check that no failover happened between the reads.
         self.store.confirm(stored.epoch).await?;
-        if let Some(guard) = &self.guard {
+        if let Some(guard) = self.guard.get() {
             guard.admit_commit(Some(stored.epoch)).await?;
         }
         *known = new_head;

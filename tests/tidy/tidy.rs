@@ -97,6 +97,13 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
             "world", "cutter", "os",
         ],
     ),
+    (
+        "restore",
+        &[
+            "engine", "fairness", "ledger", "record", "store", "dealer", "grpc", "client", "history", "pb", "text",
+            "world", "os", "evidence", "tlog", "sha256",
+        ],
+    ),
     ("cli", ALL),
     ("main", ALL),
     ("lib", ALL),

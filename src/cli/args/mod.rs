@@ -8,7 +8,6 @@ pub(super) mod deck_check;
 pub(super) mod deck_keys;
 pub(super) mod error_hints;
 pub(super) mod file_kinds;
-pub(super) mod held_database;
 pub(super) mod listen;
 pub(super) mod live_room;
 pub(super) mod log_history;

@@ -22,14 +22,15 @@ use futures_util::FutureExt;
 use futures_util::future::{OptionFuture, maybe_done};
 
 use super::args::database;
-use super::args::witness::WitnessFile;
+use super::args::witness::WitnessOptions;
 use super::exit::{CLEAN, UNAVAILABLE};
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::dealer::{Dealer, Decks};
 use crate::os;
+use crate::restore::WitnessFile;
 use crate::store::Writable;
 use crate::telemetry::{self, Telemetry};
-use crate::tlog::hold::{Guard, Hold};
+use crate::tlog::hold::Guard;
 use crate::webhooks::{Receiver, Webhooks};
 use crate::world::World;
 use checks::ValidatedConfig;
@@ -74,9 +75,11 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     };
     let (store, writable) = opened?;
 
-    let witness = WitnessFile::locate(&url, &config.keys, &config.log_keys, &config.witness);
-    let guard = Arc::new(Guard::new(Arc::clone(&store), witness.as_ref().and_then(WitnessFile::load)));
+    let options =
+        WitnessOptions { url: &url, keys: &config.keys, log_keys: &config.log_keys, witness: &config.witness };
+    let guard = Arc::new(options.build_guard(&store));
     let build_dealer = async {
+        let witness_file = options.require_file()?;
         let world = World::system();
         database::require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
         let keys = start::prepare_deck_keys(&url, keys, &*store, &world).await?;
@@ -86,11 +89,14 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         let log_keys = log::prepare_keys(&url, log_keys, old_verifier_keys, &store, &world).await?;
         _ = announcer.console_keys.set(log_keys.house_keys);
         let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, start::limits(config));
-        anyhow::Ok(Arc::new(dealer.with_guard(Arc::clone(&guard)).with_log_keys(log_keys.signers)))
+        let dealer = Arc::new(dealer.with_log_keys(log_keys.signers));
+        dealer.set_guard(Arc::clone(&guard));
+        // A first start has created its keys only now.
+        anyhow::Ok((dealer, witness_file.map(|file| (file, options.read_key_name()))))
     };
 
     let exit = match listeners.serve_during(build_dealer).await {
-        Ok(Ok(dealer)) => {
+        Ok(Ok((dealer, witness))) => {
             let room = Room { url, dealer, writable, guard, witness };
             Box::pin(room.run(config, receivers, &mut listeners, &announcer)).await
         }
@@ -128,7 +134,8 @@ struct Room {
     dealer: Arc<Dealer>,
     writable: Option<Arc<dyn Writable>>,
     guard: Arc<Guard>,
-    witness: Option<WitnessFile>,
+    /// The witness file, and the name of the key that it belongs to.
+    witness: Option<(WitnessFile, String)>,
 }
 
 impl Room {
@@ -149,8 +156,8 @@ impl Room {
         let play_until_held = async {
             tokio::select! {
                 biased;
-                hold = wait_for_hold(&self.guard) => Ok(Some(hold)),
-                () = may_exit.as_mut() => Ok(Some(wait_for_hold(&self.guard).await)),
+                hold = self.guard.wait_for_hold() => Ok(Some(hold)),
+                () = may_exit.as_mut() => Ok(Some(self.guard.wait_for_hold().await)),
                 ended = play => ended.map(|()| None),
             }
         };
@@ -158,8 +165,8 @@ impl Room {
         let Some(hold) = listeners.serve_during(play_until_held).await.unwrap_or(Ok(None))? else {
             let stop_webhooks = OptionFuture::from(webhooks.map(Webhooks::stop));
             tokio::join!(log::flush_on_shutdown(self.dealer.log()), stop_webhooks);
-            if let Some(witness) = &self.witness {
-                witness.save(&self.guard).await;
+            if let Some((file, key)) = &self.witness {
+                file.save_final(&self.guard, key).await;
             }
             return Ok(Exit::Stopped);
         };
@@ -186,7 +193,7 @@ impl Room {
 
         let keep_saving_witness = async {
             match &self.witness {
-                Some(witness) => witness.keep_saving(&self.guard).await,
+                Some((file, key)) => file.keep_saving(&self.guard, key).await,
                 None => pending().await,
             }
         };
@@ -197,16 +204,5 @@ impl Room {
             () = keep_saving_witness => {}
         }
         Ok(())
-    }
-}
-
-async fn wait_for_hold(guard: &Guard) -> Hold {
-    let mut holds = guard.subscribe();
-    loop {
-        if let Some(hold) = holds.borrow_and_update().clone() {
-            return hold;
-        }
-        // This cannot fail, because `guard` has the sender.
-        _ = holds.changed().await;
     }
 }

@@ -13,8 +13,9 @@ use crate::cli::exit::is_permanent;
 use crate::config::{DatabaseUrl, ServeConfig};
 use crate::dealer::Limits;
 use crate::fairness::SealingKeys;
+use crate::os::shell_quote_if_needed;
 use crate::store::{Store, Writable};
-use crate::tlog::hold::Guard;
+use crate::tlog::hold::{Guard, Hold};
 use crate::world::World;
 
 const HOLD_CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -73,6 +74,12 @@ pub(super) async fn wait_while_held(
         let is_repeated = std::mem::replace(&mut has_failed, checked.is_err());
         match checked {
             Ok(None) => break,
+            Ok(Some(Hold::Copy)) if let DatabaseUrl::Sqlite(path) = url => bail!(
+                "the room is held, because this file is a copy. If it is a backup, see docs/operate/restore.md. If you \
+                 have moved the room, and nobody has played or paid since the copy was made, run `razz-dealer recover \
+                 --moved --database {}`",
+                shell_quote_if_needed(path)
+            ),
             Ok(Some(hold)) if matches!(url, DatabaseUrl::Sqlite(_)) => bail!("{hold}"),
             Ok(Some(hold)) if current_hold.as_ref() == Some(&hold) => {}
             Ok(Some(hold)) => announcer.announce_hold(current_hold.insert(hold)).await,

@@ -19,6 +19,7 @@ use tokio::time::sleep;
 use super::Dealer;
 use crate::telemetry::{Gauges, LogGauges, has_metrics, set_gauges, set_log_source};
 use crate::tlog::Status;
+use crate::tlog::hold::{Guard, Hold};
 
 pub(super) use presence::PlayerStreams;
 pub use presence::Presence;
@@ -31,11 +32,42 @@ impl Dealer {
     /// Call it once for each dealer, with or without [`grpc::serve`](crate::grpc::serve). Stop it before the server,
     /// so that nobody is timed out while they cannot connect.
     ///
+    /// It returns only if the room is held, as after a restore of the database. Create a new dealer when the hold has
+    /// ended.
+    ///
     /// # Panics
     /// If a job panics, which stops the other jobs too. The exception is a panic while processing a single table, which
     /// becomes an error for that table.
     pub async fn run_jobs(self: Arc<Dealer>) {
-        Box::pin(self.run_jobs_and_stop_clock(std::future::pending())).await;
+        let jobs = Box::pin(Arc::clone(&self).run_jobs_and_stop_clock(std::future::pending()));
+        if let Err(hold) = Box::pin(self.run_unless_held(jobs)).await {
+            tracing::error!(cause = hold.label(), error = hold.to_string(), "held");
+        }
+    }
+
+    /// Makes an embedded dealer obey the hold. `work` begins once the database has been accepted, and is dropped when
+    /// the room is held.
+    pub(crate) async fn run_unless_held<T>(&self, work: impl Future<Output = T>) -> Result<T, Hold> {
+        let guard = self.set_guard(Arc::new(Guard::new(Arc::clone(&self.state.store), None, None)));
+        let work_until_held = async {
+            let work = async {
+                while guard.admit().await.is_err() {
+                    sleep(ADMISSION_INTERVAL).await;
+                }
+                work.await
+            };
+            tokio::select! {
+                biased;
+                _ = guard.wait_for_hold() => std::future::pending().await,
+                output = work => output,
+            }
+        };
+
+        // The guard returns only when it has stored a loss that it has proved.
+        tokio::select! {
+            hold = guard.run() => Err(hold),
+            output = work_until_held => Ok(output),
+        }
     }
 
     /// Like [`Dealer::run_jobs`], but the clock job stops as soon as `closing` completes, while the others go on.
@@ -76,6 +108,7 @@ async fn panic_on_exit(name: &str, job: impl Future<Output = ()>) {
     panic!("background job `{name}` exited unexpectedly");
 }
 
+const ADMISSION_INTERVAL: Duration = Duration::from_millis(100);
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(30);
 const GAUGE_INTERVAL: Duration = Duration::from_secs(15);
 

@@ -28,7 +28,7 @@ pub struct Stamps {
     pub is_empty: bool,
     /// Why the room is held, if that was stored.
     pub lost: Option<String>,
-    /// Whether the stamps were written in another database, or the SQLite file is a backup.
+    /// Whether the stamps were written in another database, or the SQLite file is a backup or was copied.
     pub is_copy: bool,
     /// Whether dealers have served this database, but none at this address, and none during this run of the server.
     pub is_elsewhere: bool,
@@ -46,6 +46,37 @@ impl Stamps {
     }
 }
 
+/// Identifies a staff record. A database that has gone back reuses the number, but not the time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct StaffMark {
+    pub number: i64,
+    pub at: Micros,
+}
+
+/// How far a database has come.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Reach {
+    /// The number of leaves in the log.
+    pub leaves: u64,
+    /// The staff record that was asked for, if it exists, and then the newest one.
+    pub staff_records: Vec<StaffMark>,
+}
+
+impl Reach {
+    /// Returns the query of both stores, which takes a staff record's number. `time` is that record's time.
+    pub(in crate::store) fn build_query(time: &str) -> String {
+        format!(
+            "SELECT (SELECT coalesce(max(n) + 1, 0) FROM tlog_leaves), number, {time} FROM (SELECT 1) AS one \
+             LEFT JOIN staff_records ON number IN ($1, (SELECT max(number) FROM staff_records)) ORDER BY number"
+        )
+    }
+
+    pub(in crate::store) fn from_rows(rows: &[(i64, Option<i64>, Option<i64>)]) -> Reach {
+        let marks = rows.iter().filter_map(|&(_, number, at)| Some(StaffMark { number: number?, at: Micros(at?) }));
+        Reach { leaves: rows.first().map_or(0, |(leaves, ..)| leaves.unsigned_abs()), staff_records: marks.collect() }
+    }
+}
+
 /// Access to a database's stamps.
 #[async_trait]
 pub trait StampStore: Send + Sync {
@@ -60,6 +91,10 @@ pub trait StampStore: Send + Sync {
     async fn read_instance(&self) -> Result<Instance, StoreError>;
 
     async fn read_stamps(&self) -> Result<Stamps, StoreError>;
+
+    /// Reads how far the database has come, and the staff record with this number. Fails with `Busy` instead of waiting
+    /// for a lock.
+    async fn read_reach(&self, staff_record: i64) -> Result<Reach, StoreError>;
 
     /// Adds this store's stamp, or with `lost` a hold. Fails with `Conflict` if the instance or its last release
     /// differs from `seen`, because what the caller has checked then does not apply.

@@ -80,6 +80,8 @@ pub struct SqliteStore {
     is_writer: bool,
     /// Whether this is a reader of a backup that no writer has stamped as a copy yet.
     reads_backup: bool,
+    /// The birth time of the file that was opened, even if this store reads a temporary copy of it.
+    birth: Option<i64>,
     queue: mpsc::Sender<PendingCommit>,
     /// Whether a commit has failed because of an outage or `check_writable` has failed to write, and no trial write has
     /// succeeded since.
@@ -96,7 +98,12 @@ impl SqliteStore {
     /// if it predates 0.1.0, `ForeignDatabase` or `Unrecognised` if it is not ours, and `Unreachable` if it cannot be
     /// read or created.
     pub async fn open(path: &Path) -> Result<SqliteStore, StoreError> {
-        SqliteStore::from_connection(Box::pin(Connection::open_writer(path)).await?).await
+        let store = SqliteStore::from_connection(Box::pin(Connection::open_writer(path)).await?, path).await?;
+        // A file on a full disk must still open, and the next writer tries again.
+        if let Err(error) = Box::pin(store.stamp_if_unstamped()).await {
+            tracing::warn!(%error, "the database file cannot be stamped, so a copy of it may not be noticed");
+        }
+        Ok(store)
     }
 
     /// Opens an existing database. A file that is not a database of this service is left unchanged.
@@ -119,7 +126,7 @@ impl SqliteStore {
         file::validate_database_file(path)?;
         let reads_backup = read_only::is_backup(&file::absolute_path(path)?);
         let (connection, copy) = Box::pin(Connection::open_migrated_reader(path)).await?;
-        let mut store = SqliteStore::from_connection(connection).await?;
+        let mut store = SqliteStore::from_connection(connection, path).await?;
         store.reads_backup = reads_backup;
         Ok(store.with_temp_folder(copy.map(|copy| copy.0)))
     }
@@ -139,7 +146,7 @@ impl SqliteStore {
         self.connection.lock().await.use_simulated_clock(clock).await
     }
 
-    async fn from_connection(connection: Connection) -> Result<SqliteStore, StoreError> {
+    async fn from_connection(connection: Connection, original: &Path) -> Result<SqliteStore, StoreError> {
         let mut lists = Mutex::new(connection.new_reader());
         let mut slow_reads = Mutex::new(connection.new_reader());
         lists.get_mut().get_or_reconnect().await?;
@@ -158,6 +165,7 @@ impl SqliteStore {
             slow_reads,
             is_writer,
             reads_backup: false,
+            birth: stamps::read_birth(original),
             queue,
             has_failed: AtomicBool::default(),
             temp_folder: Mutex::default(),

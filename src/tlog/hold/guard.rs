@@ -1,20 +1,23 @@
 //! Checks the database for one dealer, and lets nothing be committed or shown until it has passed.
 //!
-//! A database can go back only by becoming another [`Instance`], so each instance is compared with the witness once.
-//! After that, the guard reads the stamps each second, to follow a hold that another dealer or an operator has stored.
+//! A database that goes back usually becomes another [`Instance`], so each instance is compared with the witness once.
+//! A snapshot with memory stays the same instance, but ends the connections. So after each new connection, and each
+//! second, one statement checks that the database has come as far as the witness. Each second, the guard also reads the
+//! stamps, to follow a hold that another dealer or an operator has stored.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
-use super::verdict::{Comparison, Hold, LogFacts, Served, compare, judge};
+use super::verdict::{Comparison, Facts, Hold, LogKey, Room, Served, compare, judge};
 use super::witness::{Witness, has_lost, read_first_leaf};
-use crate::evidence::Head;
-use crate::store::stamps::{Instance, Stamps};
+use crate::evidence::{Checkpoint, Head};
+use crate::store::stamps::{Instance, Reach, Stamps};
 use crate::store::{Epoch, Store, StoreError};
+use crate::tlog::release_time;
 use crate::world::Stopwatch;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -24,11 +27,15 @@ const TIME_FOR_OTHER_STAMPS: Duration = Duration::from_secs(10);
 
 pub(crate) struct Guard {
     store: Arc<dyn Store>,
+    /// The name of the dealer's log key, as it is in the key file.
+    log_name: Option<String>,
     memory: Mutex<Memory>,
     /// The start and the result of the latest check for a caller. The lock lets concurrent callers share a check.
     shared_check: tokio::sync::Mutex<Option<(Stopwatch, Result<Instance, StoreError>)>>,
     /// The hold of a running dealer, which never ends, because its caches may show what was lost.
     hold: watch::Sender<Option<Hold>>,
+    /// Held by `Guard::run`. `grpc::serve` and `Dealer::run_jobs` both start it, and one is enough.
+    runner: tokio::sync::Mutex<()>,
 }
 
 #[derive(Default)]
@@ -40,7 +47,16 @@ struct Memory {
     elsewhere_since: Option<Stopwatch>,
 }
 
-/// The result of one look at the database.
+/// What `Guard::look_at_reach` has found.
+enum Look {
+    Reached(Reach),
+    /// The database must be compared with the witness.
+    Behind,
+    /// There is nothing to compare, or the tables are locked.
+    Nothing,
+}
+
+/// The result of comparing the database with the witness, and of judging its stamps.
 struct Inspection {
     began: Stopwatch,
     stamps: Stamps,
@@ -49,9 +65,15 @@ struct Inspection {
 }
 
 impl Guard {
-    pub fn new(store: Arc<dyn Store>, witness: Option<Witness>) -> Guard {
-        let memory = Mutex::new(Memory { witness, ..Memory::default() });
-        Guard { store, memory, shared_check: tokio::sync::Mutex::default(), hold: watch::Sender::default() }
+    pub fn new(store: Arc<dyn Store>, witness: Option<Witness>, log_name: Option<String>) -> Guard {
+        Guard {
+            store,
+            log_name,
+            memory: Mutex::new(Memory { witness, ..Memory::default() }),
+            shared_check: tokio::sync::Mutex::default(),
+            hold: watch::Sender::default(),
+            runner: tokio::sync::Mutex::default(),
+        }
     }
 
     /// Returns why a dealer could not serve the database. This only reads.
@@ -78,9 +100,16 @@ impl Guard {
         Ok(inspection.hold)
     }
 
-    /// Subscribes to the hold of a running dealer.
-    pub fn subscribe(&self) -> watch::Receiver<Option<Hold>> {
-        self.hold.subscribe()
+    /// Waits until a running dealer is held.
+    pub async fn wait_for_hold(&self) -> Hold {
+        let mut holds = self.hold.subscribe();
+        loop {
+            if let Some(hold) = holds.borrow_and_update().clone() {
+                return hold;
+            }
+            // This cannot fail, because `self` has the sender.
+            _ = holds.changed().await;
+        }
     }
 
     /// Succeeds if what the dealer has read so far may leave it.
@@ -112,8 +141,9 @@ impl Guard {
     /// Checks the database each second, until the dealer is held and may exit. It must not exit before a loss that it
     /// has proved is stored, because it may have no disk, and would forget that loss.
     pub async fn run(&self) -> Hold {
+        let _only_runner = self.runner.lock().await;
         let mut has_failed = false;
-        let mut holds = self.subscribe();
+        let mut holds = self.hold.subscribe();
         loop {
             let result = self.poll().await;
             if let (Ok(()), Some(hold)) = (&result, &*holds.borrow_and_update()) {
@@ -136,18 +166,17 @@ impl Guard {
         }
     }
 
-    /// Returns the witness to save, or `None` if the dealer is held or has accepted no primary.
-    pub async fn witness(&self) -> Option<Witness> {
-        let has_had_primary = self.memory.lock().served.is_some_and(|served| served.has_had_primary);
-        let witness = self.memory.lock().witness.clone().filter(|_| has_had_primary && self.hold.borrow().is_none())?;
-        if witness.first_leaf.is_some() || witness.head.size == 0 {
-            return Some(witness);
+    /// Returns the witness to save, or `None` if the dealer is held or has accepted no primary. With `is_final`, this
+    /// first looks for a newer staff record, which `run` would add only within a second.
+    pub async fn witness(&self, is_final: bool) -> Option<Witness> {
+        if is_final {
+            _ = timeout(INTERVAL, self.poll()).await;
         }
+        self.record_first_leaf().await;
 
-        let first_leaf = read_first_leaf(self.store.parts().log).await.unwrap_or_default();
-        let mut memory = self.memory.lock();
-        memory.witness.as_mut()?.first_leaf = first_leaf;
-        memory.witness.clone()
+        let memory = self.memory.lock();
+        let has_had_primary = memory.served.is_some_and(|served| served.has_had_primary);
+        memory.witness.clone().filter(|_| has_had_primary && self.hold.borrow().is_none())
     }
 
     /// Adds a head of the log to the witness. No crash or synchronous failover must be able to undo it.
@@ -172,6 +201,24 @@ impl Guard {
         (!self.store.parts().stamps.may_have_left(instance, since)).then_some(instance)
     }
 
+    fn has_accepted(&self, instance: Instance) -> bool {
+        self.memory.lock().accepted.is_some_and(|(known, _)| known == instance)
+    }
+
+    /// Checks with one statement that an instance has come as far as the witness.
+    async fn look_at_reach(&self, instance: Instance) -> Result<Look, StoreError> {
+        let witness = self.memory.lock().witness.clone().filter(|_| !instance.is_standby);
+        let Some(witness) = witness else { return Ok(Look::Nothing) };
+
+        match self.store.parts().stamps.read_reach(witness.staff_number()).await {
+            Ok(reach) if witness.is_beyond(&reach) => Ok(Look::Behind),
+            Ok(reach) => Ok(Look::Reached(reach)),
+            // A lock on the log must not stop play.
+            Err(StoreError::Busy) => Ok(Look::Nothing),
+            Err(error) => Err(error),
+        }
+    }
+
     async fn check_for_caller(&self) -> Result<Instance, StoreError> {
         let called = Stopwatch::start();
         let mut shared = self.shared_check.lock().await;
@@ -187,8 +234,8 @@ impl Guard {
         let began = Stopwatch::start();
         let result = async {
             let instance = self.store.parts().stamps.read_instance().await?;
-            if let Some((_, since)) = self.memory.lock().accepted.as_mut().filter(|(known, _)| *known == instance) {
-                *since = began;
+            if self.has_accepted(instance) && !matches!(self.look_at_reach(instance).await?, Look::Behind) {
+                self.memory.lock().accepted.iter_mut().for_each(|(_, since)| *since = began);
                 return Ok(instance);
             }
             self.apply(&self.inspect_with_witness().await?)
@@ -196,24 +243,58 @@ impl Guard {
         shared.insert((began, result.await)).1.clone()
     }
 
-    /// Reads the stamps, applies the verdict, and stores it.
+    /// Reads the stamps, applies the verdict, stores it, and updates the witness.
     async fn poll(&self) -> Result<(), StoreError> {
         let began = Stopwatch::start();
         let stamps = self.store.parts().stamps.read_stamps().await?;
-        let (accepted, served) = {
-            let memory = self.memory.lock();
-            (memory.accepted.map(|(instance, _)| instance), memory.served)
-        };
-        let inspection = if accepted == Some(stamps.instance) {
-            let hold = judge(&stamps, Comparison::Extends, served);
-            Inspection { began, stamps, comparison: Comparison::Extends, hold }
-        } else {
-            self.inspect_with_witness().await?
-        };
+        let instance = stamps.instance;
+        let look = if self.has_accepted(instance) { self.look_at_reach(instance).await? } else { Look::Behind };
 
-        // Only the hold matters here, and `run` reads it.
-        _ = self.apply(&inspection);
-        self.store_verdict(&inspection).await
+        let inspection = if let Look::Behind = look {
+            self.inspect_with_witness().await?
+        } else {
+            let hold = judge(&stamps, Comparison::Extends, self.memory.lock().served);
+            Inspection { began, stamps, comparison: Comparison::Extends, hold }
+        };
+        // `run` reads the hold.
+        let is_accepted = self.apply(&inspection).is_ok();
+        let stored = self.store_verdict(&inspection).await;
+
+        if let Look::Reached(reach) = look
+            && is_accepted
+        {
+            self.record_first_leaf().await;
+            // A missing standby must not delay the next look at the stamps, which tries again.
+            _ = timeout(INTERVAL, self.record_staff_record(instance.epoch, &reach)).await;
+        }
+        stored
+    }
+
+    /// Adds the room's ID to a witness that has seen a leaf.
+    async fn record_first_leaf(&self) {
+        let is_due = self.memory.lock().witness.as_ref().is_some_and(|it| it.first_leaf.is_none() && it.head.size > 0);
+        if is_due
+            && let Ok(first_leaf) = read_first_leaf(self.store.parts().log).await
+            && self.accepted_instance().is_some()
+            && let Some(witness) = &mut self.memory.lock().witness
+        {
+            witness.first_leaf = witness.first_leaf.or(first_leaf);
+        }
+    }
+
+    /// Adds the newest staff record to the witness, once no synchronous failover can undo it.
+    async fn record_staff_record(&self, epoch: Epoch, reach: &Reach) -> Result<(), StoreError> {
+        let Some(&newest) = reach.staff_records.last() else { return Ok(()) };
+        let is_new = |witness: &Witness| newest.number > witness.staff_number();
+        if !self.memory.lock().witness.as_ref().is_some_and(is_new) {
+            return Ok(());
+        }
+
+        self.store.confirm(epoch).await?;
+        if let Some(witness) = self.memory.lock().witness.as_mut().filter(|witness| is_new(witness)) {
+            witness.staff_record = Some(newest);
+        }
+        Ok(())
     }
 
     async fn inspect_with_witness(&self) -> Result<Inspection, StoreError> {
@@ -230,7 +311,7 @@ impl Guard {
             // A standby that lags behind looks like a loss.
             _ if stamps.instance.is_standby => Comparison::Extends,
             None => Comparison::Unrelated,
-            Some(witness) => compare(&witness, &store.address(), &stamps, self.read_log_facts(&witness).await?),
+            Some(witness) => compare(&witness, &store.address(), &stamps, self.read_facts(&witness).await?),
         };
         // So does a failover between two reads.
         if store.read_instance().await? != stamps.instance {
@@ -241,16 +322,29 @@ impl Guard {
         Ok(Inspection { began, stamps, comparison, hold })
     }
 
-    async fn read_log_facts(&self, witness: &Witness) -> Result<LogFacts, StoreError> {
+    async fn read_facts(&self, witness: &Witness) -> Result<Facts, StoreError> {
         let store = self.store.parts().log;
-        let (is_empty, has_lost_head) = match store.read_log_state().await {
+        let (has_no_leaves, has_lost_head, checkpoint) = match store.read_log_state().await {
             // A damaged log proves nothing.
-            Err(StoreError::Corrupt(_)) => (false, false),
+            Err(StoreError::Corrupt(_)) => (false, false, None),
             Err(error) => return Err(error),
-            Ok(stored) => (stored.leaves == 0, has_lost(store, &stored, witness.head).await?),
+            Ok(stored) => (stored.leaves == 0, has_lost(store, &stored, witness.head).await?, stored.checkpoint),
         };
-        let has_same_first_leaf = witness.first_leaf.is_some() && read_first_leaf(store).await? == witness.first_leaf;
-        Ok(LogFacts { is_empty, has_same_first_leaf, has_lost_head })
+        let has_lost_staff_record = witness.staff_record.is_some()
+            && witness.has_lost_staff_record(&self.store.parts().stamps.read_reach(witness.staff_number()).await?);
+
+        let room = match witness.first_leaf.zip(read_first_leaf(store).await?) {
+            Some((seen, found)) if seen == found => Room::Same,
+            Some(_) => Room::Other,
+            None => Room::Unknown,
+        };
+        let checkpoint = checkpoint.and_then(|note| note.parse::<Checkpoint>().ok());
+        let key = match (self.log_name.as_deref(), checkpoint.as_ref().map(Checkpoint::origin)) {
+            (Some(name), Some(origin)) if origin == name || release_time(name, origin).is_some() => LogKey::Own,
+            (None, None) => LogKey::None,
+            _ => LogKey::Other,
+        };
+        Ok(Facts { room, key, has_no_leaves, has_lost: has_lost_head || has_lost_staff_record })
     }
 
     /// Accepts the instance for a running dealer, or holds the dealer.

@@ -5,6 +5,7 @@
 //! changed its address. The proof is a [`Witness`], and the suspicion comes from the store's stamps.
 //!
 //! `verdict` decides, without any I/O. [`Guard`] reads what it needs, and makes commits and responses wait for it.
+//! `crate::restore` saves the witness, and ends a hold.
 
 mod guard;
 mod verdict;
@@ -12,4 +13,4 @@ mod witness;
 
 pub(crate) use guard::Guard;
 pub(crate) use verdict::Hold;
-pub(crate) use witness::Witness;
+pub(crate) use witness::{Witness, read_first_leaf};

@@ -82,26 +82,59 @@ pub(super) enum Comparison {
     Lacks { is_certain: bool },
 }
 
-/// What a primary's log has, as far as it matters for a witness.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct LogFacts {
-    pub is_empty: bool,
-    pub has_same_first_leaf: bool,
-    pub has_lost_head: bool,
+/// Whose room a database is, by the first leaves of its log and of the witness.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Room {
+    Same,
+    Other,
+    /// One of the two logs has no first leaf.
+    Unknown,
 }
 
-pub(super) fn compare(witness: &Witness, address: &str, stamps: &Stamps, log: LogFacts) -> Comparison {
+/// Who signs a database's log, by the name of its checkpoint without a restore's suffix.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum LogKey {
+    Own,
+    /// The log is unsigned, and the dealer has no log key.
+    None,
+    /// The log has another name than the dealer's key, or only one of the two has a name.
+    Other,
+}
+
+/// What a primary has, as far as it matters for a witness.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Facts {
+    pub room: Room,
+    pub key: LogKey,
+    pub has_no_leaves: bool,
+    /// Whether it lacks the witness's head or staff record.
+    pub has_lost: bool,
+}
+
+pub(super) fn compare(witness: &Witness, address: &str, stamps: &Stamps, facts: Facts) -> Comparison {
     let is_same_address = witness.address == address;
     // Two rooms can share a key, and with it the witness file.
-    if !(is_same_address || log.has_same_first_leaf) || stamps.last_release() > witness.release {
+    if !is_same_address && facts.room != Room::Same {
         return Comparison::Unrelated;
     }
-    if !log.has_lost_head && stamps.last_release() == witness.release {
+    // A restore of an empty backup changes the room's ID, but not its key.
+    let is_stranger = facts.room == Room::Other && facts.key == LogKey::Other;
+    if stamps.last_release() > witness.release && !is_stranger {
+        return Comparison::Unrelated;
+    }
+    if !facts.has_lost && stamps.last_release() == witness.release {
         return Comparison::Extends;
     }
 
-    let is_new_room = stamps.is_empty && log.is_empty;
-    Comparison::Lacks { is_certain: is_same_address && !is_new_room }
+    // A stored loss stops all dealers, so only one of the room's own may store it. Rooms behind a pooler share an
+    // address, and a staging copy shares the room's ID, but neither has the log key.
+    let is_new_room = stamps.is_empty && facts.has_no_leaves;
+    let is_own_room = match (facts.room, facts.key) {
+        (Room::Same, LogKey::Own | LogKey::None) => true,
+        (Room::Unknown, LogKey::Own) => !is_new_room,
+        _ => false,
+    };
+    Comparison::Lacks { is_certain: is_same_address && is_own_room }
 }
 
 /// What a running dealer has accepted so far.
@@ -139,17 +172,18 @@ mod tests {
     use super::*;
     use crate::store::stamps::Instance;
 
-    const INTACT: LogFacts = LogFacts { is_empty: false, has_same_first_leaf: true, has_lost_head: false };
-    const SHORTER: LogFacts = LogFacts { has_lost_head: true, ..INTACT };
-    const OTHER_ROOM: LogFacts = LogFacts { has_same_first_leaf: false, ..SHORTER };
-    const EMPTY: LogFacts = LogFacts { is_empty: true, ..OTHER_ROOM };
+    const INTACT: Facts = Facts { room: Room::Same, key: LogKey::Own, has_no_leaves: false, has_lost: false };
+    const SHORTER: Facts = Facts { has_lost: true, ..INTACT };
+    const OTHER_ID: Facts = Facts { room: Room::Other, ..SHORTER };
+    const STRANGER: Facts = Facts { key: LogKey::Other, ..OTHER_ID };
+    const EMPTY: Facts = Facts { room: Room::Unknown, has_no_leaves: true, ..SHORTER };
 
     fn released(times: &[i64]) -> Stamps {
         Stamps { releases: times.iter().copied().map(Micros).collect(), ..Stamps::default() }
     }
 
     #[test]
-    fn only_a_witness_of_the_same_database_holds_other_dealers() {
+    fn only_a_witness_of_the_same_room_key_and_address_holds_other_dealers() {
         let witness = Witness { address: "here".to_owned(), release: Some(Micros(5)), ..Witness::default() };
         let no_stamps = Stamps { is_empty: true, ..Stamps::default() };
         let cases = [
@@ -157,8 +191,16 @@ mod tests {
             ("there", released(&[5]), INTACT, None),
             ("here", released(&[5]), SHORTER, Some("lost")),
             ("there", released(&[5]), SHORTER, Some("behind")),
-            ("here", released(&[5]), OTHER_ROOM, Some("lost")),
-            ("there", released(&[]), OTHER_ROOM, None),
+            ("here", released(&[5]), Facts { key: LogKey::None, ..SHORTER }, Some("lost")),
+            ("here", released(&[5]), Facts { key: LogKey::Other, ..SHORTER }, Some("behind")),
+            ("here", released(&[5]), OTHER_ID, Some("behind")),
+            ("here", released(&[5, 6]), OTHER_ID, None),
+            ("here", released(&[5]), STRANGER, Some("behind")),
+            ("here", released(&[5, 6]), STRANGER, Some("behind")),
+            ("there", released(&[]), STRANGER, None),
+            ("here", released(&[5]), EMPTY, Some("lost")),
+            ("here", released(&[5]), Facts { key: LogKey::None, ..EMPTY }, Some("behind")),
+            ("here", released(&[5]), Facts { key: LogKey::Other, ..EMPTY }, Some("behind")),
             ("here", no_stamps.clone(), EMPTY, Some("behind")),
             ("here", no_stamps, SHORTER, Some("lost")),
             ("here", released(&[5, 6]), SHORTER, None),

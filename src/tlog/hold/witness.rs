@@ -2,6 +2,7 @@
 
 use crate::evidence::{Head, TreeHash};
 use crate::record::Micros;
+use crate::store::stamps::{Reach, StaffMark};
 use crate::store::{LogStore, StoreError, StoredLog};
 use crate::tlog::checks::{catch_up_to_known, load_and_verify_tree};
 use crate::tlog::signing::SigningState;
@@ -13,14 +14,36 @@ use crate::tlog::{LogError, RecentTiles};
 pub(crate) struct Witness {
     /// Where the dealer found the database.
     pub address: String,
-    /// The hash of the log's first leaf, which tells rooms apart.
+    /// The room's ID, which is the hash of its log's first leaf. An empty room has none.
     pub first_leaf: Option<TreeHash>,
     /// When a restore last ended a hold.
     pub release: Option<Micros>,
     pub head: Head,
+    /// The newest staff record. The log has no leaves for those.
+    pub staff_record: Option<StaffMark>,
 }
 
-pub(super) async fn read_first_leaf(store: &dyn LogStore) -> Result<Option<TreeHash>, StoreError> {
+impl Witness {
+    /// Returns the number of the staff record to pass to `read_reach`.
+    pub fn staff_number(&self) -> i64 {
+        self.staff_record.map_or(0, |record| record.number)
+    }
+
+    /// Whether the database has gone back to before the witness's staff record. A gap is damage, which proves nothing.
+    pub fn has_lost_staff_record(&self, reach: &Reach) -> bool {
+        self.staff_record.is_some_and(|seen| {
+            let first = reach.staff_records.iter().find(|record| record.number >= seen.number);
+            first.is_none_or(|record| record.number == seen.number && record.at != seen.at)
+        })
+    }
+
+    /// Whether the database has not come as far as the witness. Only a comparison of the logs tells a loss from damage.
+    pub(super) fn is_beyond(&self, reach: &Reach) -> bool {
+        self.head.size > reach.leaves || self.has_lost_staff_record(reach)
+    }
+}
+
+pub(crate) async fn read_first_leaf(store: &dyn LogStore) -> Result<Option<TreeHash>, StoreError> {
     Ok(store.leaves(0..1).await?.first().map(|leaf| TreeHash::of_leaf(&leaf.bytes)))
 }
 

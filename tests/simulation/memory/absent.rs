@@ -17,8 +17,8 @@ use razz_dealer::internal::store::reports::{
 use razz_dealer::internal::store::tournaments::{ClockKey, StoredClock};
 use razz_dealer::internal::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
 use razz_dealer::internal::store::{
-    Instance, MissingKey, RepeatedLeaf, ReportAudit, Row, RowAudit, SchemaAudit, SchemaComparison, StampStore, Stamps,
-    StoreError, StoredHandRow, StoredOpening, StoredSeat, StoredSum, SumId,
+    Instance, MissingKey, Reach, RepeatedLeaf, ReportAudit, Row, RowAudit, SchemaAudit, SchemaComparison, StampStore,
+    Stamps, StoreError, StoredHandRow, StoredOpening, StoredSeat, StoredSum, SumId,
 };
 use razz_dealer::internal::world::Stopwatch;
 
@@ -92,6 +92,7 @@ fixed_answers!(WebhookStore {
 fixed_answers!(StampStore {
     read_instance() -> Instance;
     read_stamps() -> Stamps;
+    read_reach(i64) -> Reach;
     add_stamp(&Stamps, Option<&str>) -> ();
     replace_stamps(Option<Micros>) -> ();
     + {

@@ -46,7 +46,7 @@ pub(super) async fn hold_room(store: Arc<dyn Store>) -> anyhow::Result<u8> {
 }
 
 pub(super) async fn accept_move(store: Arc<dyn Store>, witness: Option<Witness>) -> anyhow::Result<u8> {
-    let hold = Guard::new(Arc::clone(&store), witness).inspect().await?;
+    let hold = Guard::new(Arc::clone(&store), witness, None).inspect().await?;
     if let Some(hold @ (Hold::Lost(_) | Hold::Behind)) = &hold {
         bail!("--moved is only for a move that has lost nothing, but {hold}");
     }

@@ -22,7 +22,7 @@ use stop::StopArgs;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::times::Time;
-use crate::cli::args::witness::WitnessFile;
+use crate::cli::args::witness::WitnessOptions;
 use crate::cli::args::{deck_keys, zone};
 use crate::cli::output::with_warnings_printed;
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig, PostgresConfig, WitnessConfig};
@@ -96,7 +96,7 @@ pub(in crate::cli) struct RecoverArgs {
 
 impl RecoverArgs {
     fn load_witness(&self, url: &DatabaseUrl) -> Option<Witness> {
-        WitnessFile::locate(url, &self.keys, &self.log_keys, &self.witness)?.load()
+        WitnessOptions { url, keys: &self.keys, log_keys: &self.log_keys, witness: &self.witness }.load()
     }
 }
 

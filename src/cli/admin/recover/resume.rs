@@ -52,7 +52,7 @@ impl Restore {
         let witnessed_release = witness.as_ref().and_then(|witness| witness.release);
 
         let stamps = store.parts().stamps.read_stamps().await?;
-        if Guard::new(Arc::clone(&store), witness).inspect().await?.is_none() {
+        if Guard::new(Arc::clone(&store), witness, None).inspect().await?.is_none() {
             bail!(describe_missing_hold(stamps.last_release()));
         }
         hold::require_finished_upgrade(&*store).await?;

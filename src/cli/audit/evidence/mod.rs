@@ -19,7 +19,8 @@ use super::source::{HandSource, Location, SourceArgs, error_reason};
 use super::verify::read_receipts;
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::period::PeriodArgs;
-use crate::cli::args::{held_database, log_keys, parse_currency, parse_hand, parse_player, parse_table};
+use crate::cli::args::witness::{NO_DECK_KEYS, WitnessOptions};
+use crate::cli::args::{log_keys, parse_currency, parse_hand, parse_player, parse_table};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::files::{self, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
@@ -274,7 +275,8 @@ async fn retry_until_logged(
 async fn ensure_not_held(args: &EvidenceArgs, source: &HandSource) -> anyhow::Result<()> {
     let Location::Database { url, .. } = &source.location else { return Ok(()) };
     let store = database::open(url, &args.source.postgres, Mode::Read).await?;
-    let hold = held_database::inspect(&store, url, &args.log_keys, &args.witness).await;
+    let witness = WitnessOptions { url, keys: &NO_DECK_KEYS, log_keys: &args.log_keys, witness: &args.witness };
+    let hold = witness.build_guard(&store).inspect().await;
     store.close().await;
     hold?.map_or(Ok(()), |hold| Err(StoreError::RoomHeld(hold.to_string()).into()))
 }

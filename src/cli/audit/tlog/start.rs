@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use anyhow::Context;
 
+use crate::cli::args::database_guard;
 use crate::cli::args::log_history::LogHistory;
 use crate::cli::args::log_keys::{self, DefaultKeyFiles};
-use crate::cli::args::{database_guard, held_database};
+use crate::cli::args::witness::{NO_DECK_KEYS, WitnessOptions};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig, WitnessConfig};
@@ -94,7 +95,8 @@ async fn start_if_allowed(
     roots: &[Signer],
 ) -> Result<Outcome, LogError> {
     let history = LogHistory::read(&**store).await?;
-    let hold = held_database::inspect(store, url, &args.keys, &args.witness).await?;
+    let witness = WitnessOptions { url, keys: &NO_DECK_KEYS, log_keys: &args.keys, witness: &args.witness };
+    let hold = witness.build_guard(store).inspect().await?;
 
     if args.if_unused && (hold.is_some() || !database_guard::is_unused(&**store).await?) {
         if !history.is_signed_by(roots) {

@@ -219,6 +219,7 @@ fn make_value_absolute(option: &str, value: &str) -> anyhow::Result<String> {
             None => absolute_path_string(value),
         },
         "tls-certificate" | "tls-key" | "client-ca" => absolute_path_string(value),
+        "witness-file" if !["", "none"].contains(&value) => absolute_path_string(value),
         // These options also accept a URL or a key, so only an existing file is treated as a path.
         "token-keys" | "old-verifier-key" if Path::new(value).exists() => absolute_path_string(value),
         _ => Ok(value.to_owned()),

@@ -2,12 +2,12 @@
 
 use async_trait::async_trait;
 use sqlx::postgres::PgRow;
-use sqlx::{FromRow, Row as _, query, query_as};
+use sqlx::{AssertSqlSafe, FromRow, Row as _, query, query_as};
 
 use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use crate::record::Micros;
-use crate::store::interface::stamps::{Instance, StampStore, Stamps};
+use crate::store::interface::stamps::{Instance, Reach, StampStore, Stamps};
 use crate::store::interface::{Epoch, StoreError};
 use crate::world::Stopwatch;
 
@@ -74,6 +74,12 @@ impl StampStore for PostgresStore {
     async fn read_stamps(&self) -> Result<Stamps, StoreError> {
         let address = self.address();
         require_row(self.pool.read_unless_locked(|| stamps_query(&address)).await?)
+    }
+
+    async fn read_reach(&self, staff_record: i64) -> Result<Reach, StoreError> {
+        let sql = Reach::build_query("(extract(epoch FROM stored_at) * 1000000)::bigint");
+        let rows = self.pool.read_unless_locked(|| query_as(AssertSqlSafe(sql.clone())).bind(staff_record)).await?;
+        Ok(Reach::from_rows(&rows))
     }
 
     async fn add_stamp(&self, seen: &Stamps, lost: Option<&str>) -> Result<(), StoreError> {

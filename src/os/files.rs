@@ -9,17 +9,17 @@ use anyhow::Context;
 use tempfile::TempPath;
 
 use crate::os;
-pub(super) use crate::os::PRIVATE_MODE;
+pub(crate) use crate::os::PRIVATE_MODE;
 
 /// The permissions of a file that is not secret, before the umask is applied.
-pub(super) const DEFAULT_MODE: u32 = 0o666;
+pub(crate) const DEFAULT_MODE: u32 = 0o666;
 
 /// Up to this many files are synced one by one. Syncing the whole file system also waits for other programs' files.
 const MAX_SINGLE_SYNCS: usize = 100;
 
 /// A file that is written under a temporary name in its destination folder. Dropping it without calling `publish`
 /// deletes it.
-pub(super) struct AtomicFile {
+pub(crate) struct AtomicFile {
     path: PathBuf,
     temporary: TempPath,
 }
@@ -114,17 +114,17 @@ impl AtomicFile {
     }
 }
 
-pub(super) fn parent_folder(path: &Path) -> &Path {
+pub(crate) fn parent_folder(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.is_empty()).unwrap_or(Path::new("."))
 }
 
 /// Syncs the parent folder, so that creating, replacing or removing `path` is durable.
-pub(super) fn sync_parent_folder(path: &Path) -> io::Result<()> {
+pub(crate) fn sync_parent_folder(path: &Path) -> io::Result<()> {
     os::sync_folder(parent_folder(path))
 }
 
 /// Creates a folder and its missing parents, durably.
-pub(super) fn create_folders(path: &Path) -> io::Result<()> {
+pub(crate) fn create_folders(path: &Path) -> io::Result<()> {
     let missing: Vec<&Path> = path.ancestors().take_while(|it| !it.is_empty() && !it.exists()).collect();
     fs::create_dir_all(path)?;
     missing.into_iter().try_for_each(sync_parent_folder)
@@ -139,7 +139,7 @@ fn ensure_absent(path: &Path) -> io::Result<()> {
 }
 
 /// Checks that [`replace`] may write this file, without changing it.
-pub(super) fn check_writable(path: &Path) -> io::Result<()> {
+pub(crate) fn check_writable(path: &Path) -> io::Result<()> {
     match path.metadata() {
         // Do not open a pipe to test it, because closing it would signal end-of-file to its reader.
         _ if os::is_stream(path) => Ok(()),
@@ -151,13 +151,13 @@ pub(super) fn check_writable(path: &Path) -> io::Result<()> {
 
 /// Creates or replaces a file, durably. An existing file keeps its permissions, and stays intact until the new one is
 /// complete. The exceptions are links, pipes, devices and files in an unwritable folder, which are written in place.
-pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_with_mode(path, DEFAULT_MODE, &|file| file.write_all(bytes))
 }
 
 /// Like [`replace`], but the file is private. An existing file keeps its permissions only if they do not let everybody
 /// read it, because its owner may have shared it with a group.
-pub(super) fn replace_privately(path: &Path, write: Contents<'_>) -> io::Result<()> {
+pub(crate) fn replace_privately(path: &Path, write: Contents<'_>) -> io::Result<()> {
     replace_with_mode(path, PRIVATE_MODE, write)
 }
 
@@ -185,7 +185,7 @@ fn replace_with_mode(path: &Path, mode: u32, write: Contents<'_>) -> io::Result<
 
 /// Creates or replaces a file whose contents must never be lost, so it is never written in place. It gets the owner and
 /// the permissions of `model`.
-pub(super) fn replace_secret(path: &Path, model: &Path, bytes: &[u8]) -> io::Result<()> {
+pub(crate) fn replace_secret(path: &Path, model: &Path, bytes: &[u8]) -> io::Result<()> {
     let (pending, file) = AtomicFile::create_replacement(path, PRIVATE_MODE)?;
     os::copy_owner(model, &file);
     os::copy_permissions(model, &file, pending.temporary_path())?;
