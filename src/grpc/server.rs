@@ -176,7 +176,7 @@ fn serve_with_feed(incoming: Incoming, dealer: Arc<Dealer>, stop: BoxFuture<()>)
 
         let play = Box::pin(async {
             tokio::select! {
-                opened = async { anyhow::Ok(server.open(Arc::clone(&dealer), None).await?.await) } => opened,
+                opened = server.run_dealer(Arc::clone(&dealer), None) => opened,
                 () = Arc::clone(&dealer).feed_watchers() => Ok(()),
                 () = dealer.log().run() => Ok(()),
             }
@@ -205,13 +205,9 @@ pub(crate) async fn serve_calls(
     stop: BoxFuture<()>,
 ) -> anyhow::Result<()> {
     let server = Server::new(&incoming).await?;
-    let run_dealer = async {
-        server.open(dealer, writable).await?.await;
-        Ok(())
-    };
     tokio::select! {
         () = server.listen(incoming, stop) => Ok(()),
-        ended = run_dealer => ended,
+        ended = server.run_dealer(dealer, writable) => ended,
     }
 }
 
@@ -287,6 +283,12 @@ impl Server {
         Ok(Box::pin(async move {
             tokio::join!(health::monitor_database(&health, &dealer, writable.as_deref(), is_ready), revocations.run());
         }))
+    }
+
+    /// Opens the server, and keeps its readiness and revocations up to date. Returns only an error.
+    async fn run_dealer(&self, dealer: Arc<Dealer>, writable: Option<Arc<dyn Writable>>) -> anyhow::Result<()> {
+        self.open(dealer, writable).await?.await;
+        Ok(())
     }
 
     pub fn is_starting(&self) -> bool {

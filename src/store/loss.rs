@@ -1,4 +1,5 @@
-//! Reads two databases of one room side by side, to find the records that a restore has lost.
+//! Reads two databases of one room side by side, to find the records that a restore has lost. It also has the lock that
+//! lets only one run repeat them.
 //!
 //! The old database cannot be opened as a store, because it may be damaged, have an older schema or be a standby. So
 //! this module reads only the tables that it needs. Its SQL works on both kinds of database, from schema 17 on.
@@ -10,15 +11,16 @@ use futures_util::stream::BoxStream;
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use sqlx::postgres::PgRow;
 use sqlx::sqlite::SqliteRow;
-use sqlx::{AssertSqlSafe, Connection as _, FromRow, PgConnection, query_as};
+use sqlx::{AssertSqlSafe, Connection as _, FromRow, PgConnection, query_as, raw_sql};
 
 use super::interface::StoreError;
 use super::interface::staff::StaffRecord;
+use super::interface::stamps::Reach;
 use super::postgres::{self, PostgresSettings};
 use super::shared::staff::{self, StaffRow};
 use super::sqlite;
 use super::sqlite::snapshot::Snapshot;
-use crate::evidence::{Frontier, Head};
+use crate::evidence::{Frontier, Head, TreeHash};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 
@@ -45,8 +47,8 @@ pub(crate) struct Payment {
     pub bytes: Vec<u8>,
 }
 
-/// The row of a table's record. No column has been validated.
-pub(crate) struct TableRecordRow {
+/// The row of a table's or a hand's record. No column has been validated.
+pub(crate) struct RecordRow {
     pub seq: i64,
     pub stored_at: Micros,
     pub hash: Vec<u8>,
@@ -57,7 +59,8 @@ pub(crate) struct TableRecordRow {
 pub(crate) struct LatestRecord {
     pub table: TableId,
     pub hand: Option<HandId>,
-    pub row: TableRecordRow,
+    pub is_hand_open: bool,
+    pub row: RecordRow,
 }
 
 /// The result of comparing the rows of two databases by their idempotency keys.
@@ -89,18 +92,35 @@ pub(crate) struct RecordReader {
 
 impl RecordReader {
     pub async fn open_postgres(name: String, settings: &PostgresSettings) -> Result<RecordReader, ReadError> {
-        RecordReader::new(name, Box::pin(postgres::snapshot::begin(settings)).await.map(Transaction::Postgres))
+        RecordReader::new(name, Box::pin(postgres::snapshot::begin(settings)).await.map(Transaction::Postgres)).await
     }
 
     pub async fn open_sqlite(name: String, path: &Path) -> Result<RecordReader, ReadError> {
-        RecordReader::new(name, Box::pin(Snapshot::begin(path)).await.map(Transaction::Sqlite))
+        RecordReader::new(name, Box::pin(Snapshot::begin(path)).await.map(Transaction::Sqlite)).await
     }
 
-    fn new(name: String, opened: Result<Transaction, StoreError>) -> Result<RecordReader, ReadError> {
-        match opened {
-            Ok(transaction) => Ok(RecordReader { name, transaction }),
-            Err(source) => Err(ReadError { database: name, source }),
+    async fn new(name: String, opened: Result<Transaction, StoreError>) -> Result<RecordReader, ReadError> {
+        let mut reader = match opened {
+            Ok(transaction) => RecordReader { name, transaction },
+            Err(source) => return Err(ReadError { database: name, source }),
+        };
+        reader.run_on_postgres("SAVEPOINT opened").await?;
+        Ok(reader)
+    }
+
+    /// Returns the value of a read that the list can do without, or its error. In Postgres, a failed read ends the
+    /// transaction, so this returns to its start, which keeps the snapshot. Fails if the database can no longer be read.
+    pub async fn tolerate<T>(&mut self, read: Result<T, ReadError>) -> Result<Result<T, ReadError>, ReadError> {
+        if read.is_err() {
+            self.run_on_postgres("ROLLBACK TO opened").await?;
         }
+        Ok(read)
+    }
+
+    async fn run_on_postgres(&mut self, sql: &'static str) -> Result<(), ReadError> {
+        let Transaction::Postgres(conn) = &mut self.transaction else { return Ok(()) };
+        let result = raw_sql(sql).execute(conn).await;
+        result.map(drop).map_err(|error| self.error(postgres::snapshot::read_error(error)))
     }
 
     /// Closes the database. What was read is valid only if this succeeds.
@@ -180,6 +200,43 @@ impl RecordReader {
         Ok(tree.head())
     }
 
+    /// Returns the room's ID, which is the hash of the log's first leaf.
+    pub async fn room(&mut self) -> Result<Option<TreeHash>, ReadError> {
+        let leaves: Vec<_> = self.rows::<(Vec<u8>,)>("SELECT leaf FROM tlog_leaves WHERE n = 0").try_collect().await?;
+        Ok(leaves.first().map(|(leaf,)| TreeHash::of_leaf(leaf)))
+    }
+
+    /// Reads how far the database has come, and the staff record with this number.
+    pub async fn reach(&mut self, staff_record: i64) -> Result<Reach, ReadError> {
+        let sql = Reach::build_query(&self.micros("stored_at")).replace("$1", &staff_record.to_string());
+        let rows: Vec<_> = self.rows::<(i64, Option<i64>, Option<i64>)>(sql).try_collect().await?;
+        Ok(Reach::from_rows(&rows))
+    }
+
+    /// Returns when a restore last ended a hold.
+    pub async fn last_release(&mut self) -> Result<Option<Micros>, ReadError> {
+        if self.columns("stamps").await?.is_empty() {
+            return Ok(None);
+        }
+        let rows: Vec<_> = self.rows::<(Option<i64>,)>("SELECT max(released_at) FROM stamps").try_collect().await?;
+        Ok(rows.first().and_then(|(time,)| time.map(Micros)))
+    }
+
+    /// Returns whether the platform's lease is in force or has lapsed, or `None` if the room has never had one.
+    pub async fn has_lease(&mut self) -> Result<Option<bool>, ReadError> {
+        if self.columns("platform_lease").await?.is_empty() {
+            return Ok(None);
+        }
+        let rows: Vec<_> = self.rows::<(Option<i64>,)>("SELECT renewed_at FROM platform_lease").try_collect().await?;
+        Ok(rows.first().map(|(renewed_at,)| renewed_at.is_some()))
+    }
+
+    /// Returns the last record of a hand.
+    pub async fn last_hand_record(&mut self, hand: HandId) -> Result<Option<RecordRow>, ReadError> {
+        let clauses = format!("WHERE hand = {} ORDER BY hand_records.seq DESC LIMIT 1", self.id_literal(hand.0));
+        Ok(self.records("hand_records", &clauses).await?.pop())
+    }
+
     /// Returns the currencies that any table has, in order.
     pub async fn table_currencies(&mut self) -> Result<Vec<String>, ReadError> {
         let sql = "SELECT DISTINCT currency FROM tables ORDER BY currency";
@@ -188,33 +245,35 @@ impl RecordReader {
 
     /// Returns all tables, including closed ones.
     pub fn latest_table_records(&mut self) -> Rows<'_, LatestRecord> {
-        type Columns = (Vec<u8>, Option<Vec<u8>>, i64, i64, Vec<u8>, Vec<u8>);
+        type Columns = (Vec<u8>, Option<Vec<u8>>, bool, i64, i64, Vec<u8>, Vec<u8>);
         let ids = self.choose("uuid_send(id), uuid_send(hand)", "id, hand");
         let sql = format!(
-            "SELECT {ids}, CAST(record.seq AS bigint), {}, record.hash, bytes \
+            "SELECT {ids}, hand_open, CAST(record.seq AS bigint), {}, record.hash, bytes \
              FROM tables JOIN table_records record ON table_id = id AND record.seq = tables.seq",
             self.micros("stored_at")
         );
 
         // Both kinds of database ensure that an ID has 16 bytes.
-        let decode = |(table, hand, seq, at, hash, bytes): Columns| LatestRecord {
+        let decode = |(table, hand, is_hand_open, seq, at, hash, bytes): Columns| LatestRecord {
             table: TableId(table.try_into().unwrap_or_default()),
             hand: hand.and_then(|hand| hand.try_into().ok()).map(HandId),
-            row: TableRecordRow { seq, stored_at: Micros(at), hash, bytes },
+            is_hand_open,
+            row: RecordRow { seq, stored_at: Micros(at), hash, bytes },
         };
         self.rows(sql).map_ok(decode).boxed()
     }
 
     /// Returns a table's records from the sequence number `first` on, in order.
-    pub async fn table_records(&mut self, table: TableId, first: i64) -> Result<Vec<TableRecordRow>, ReadError> {
-        let sql = format!(
-            "SELECT CAST(seq AS bigint), {}, hash, bytes FROM table_records \
-             WHERE table_id = {}'{}' AND seq >= {first} ORDER BY table_records.seq",
-            self.micros("stored_at"),
-            self.choose("", "x"),
-            hex::encode(table.0)
-        );
-        let decode = |(seq, at, hash, bytes): (i64, i64, Vec<u8>, Vec<u8>)| TableRecordRow {
+    pub async fn table_records(&mut self, table: TableId, first: i64) -> Result<Vec<RecordRow>, ReadError> {
+        let clauses =
+            format!("WHERE table_id = {} AND seq >= {first} ORDER BY table_records.seq", self.id_literal(table.0));
+        self.records("table_records", &clauses).await
+    }
+
+    async fn records(&mut self, table: &str, clauses: &str) -> Result<Vec<RecordRow>, ReadError> {
+        let sql =
+            format!("SELECT CAST(seq AS bigint), {}, hash, bytes FROM {table} {clauses}", self.micros("stored_at"));
+        let decode = |(seq, at, hash, bytes): (i64, i64, Vec<u8>, Vec<u8>)| RecordRow {
             seq,
             stored_at: Micros(at),
             hash,
@@ -225,16 +284,25 @@ impl RecordReader {
 
     /// Returns the names of the columns of `staff_records`. Fails if there is no such table.
     async fn staff_columns(&mut self) -> Result<Vec<String>, ReadError> {
-        let sql = self.choose(
-            "SELECT attname::text FROM pg_attribute WHERE attrelid = to_regclass('staff_records')",
-            "SELECT name FROM pragma_table_info('staff_records')",
-        );
-        let columns: Vec<String> = self.rows(sql).map_ok(|(name,): (String,)| name).try_collect().await?;
+        let columns = self.columns("staff_records").await?;
         if columns.is_empty() {
             let why = "it has no table staff_records, so it is not a room's database, or its schema is older than 17";
             return Err(self.error(StoreError::Unusable(why.to_owned())));
         }
         Ok(columns)
+    }
+
+    /// Returns the names of a table's columns, which are none if there is no such table.
+    async fn columns(&mut self, table: &str) -> Result<Vec<String>, ReadError> {
+        let sql = self.choose(
+            format!("SELECT attname::text FROM pg_attribute WHERE attrelid = to_regclass('{table}')"),
+            format!("SELECT name FROM pragma_table_info('{table}')"),
+        );
+        self.rows(sql).map_ok(|(name,): (String,)| name).try_collect().await
+    }
+
+    fn id_literal(&self, id: [u8; 16]) -> String {
+        format!("{}'{}'", self.choose("", "x"), hex::encode(id))
     }
 
     /// `clauses` is the SQL that follows the condition.
@@ -324,5 +392,48 @@ async fn compare<R>(
         } else {
             return Ok(difference);
         }
+    }
+}
+
+/// Lets only one run at a time repeat a list in a database. The lock ends with its connection, so a killed run leaves
+/// none. The default is for an SQLite file, whose writer already has such a lock.
+#[derive(Default)]
+pub(crate) struct RestoreLock(Option<PgConnection>);
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LockError {
+    #[error(
+        "another `razz-dealer recover --resume` is running, so nothing was changed. Wait for it, or end it. If its \
+         machine is gone, end its session in Postgres, whose application_name is 'razz-dealer recover'"
+    )]
+    Taken(#[source] StoreError),
+    #[error(
+        "this run has lost its lock, so it has stopped, because another may have finished the restore. It is safe to \
+         run it again"
+    )]
+    Lost(#[source] StoreError),
+    #[error("cannot lock the database for the restore")]
+    Unavailable(#[source] StoreError),
+}
+
+impl RestoreLock {
+    /// A transaction's lock also works behind a pooler. The wait lets the session of a killed run end.
+    const ACQUIRE: &str = "SET LOCAL application_name = 'razz-dealer recover'; SET LOCAL lock_timeout = '2s'; \
+        SELECT pg_advisory_xact_lock(hashtext('razz_restore'))";
+
+    pub async fn acquire(settings: &PostgresSettings) -> Result<RestoreLock, LockError> {
+        let mut conn = Box::pin(postgres::snapshot::begin(settings)).await.map_err(LockError::Unavailable)?;
+        match raw_sql(RestoreLock::ACQUIRE).execute(&mut conn).await {
+            Ok(_) => Ok(RestoreLock(Some(conn))),
+            Err(error) if postgres::snapshot::is_lock_timeout(&error) => Err(LockError::Taken(StoreError::Busy)),
+            Err(error) => Err(LockError::Unavailable(postgres::snapshot::read_error(error))),
+        }
+    }
+
+    /// Checks that the lock has been held without a break. A run that has stalled may have lost its connection.
+    pub async fn check(&mut self) -> Result<(), LockError> {
+        let Some(conn) = &mut self.0 else { return Ok(()) };
+        let answered = raw_sql("SELECT 1").execute(conn).await;
+        answered.map(drop).map_err(|error| LockError::Lost(StoreError::Unreachable(error.to_string())))
     }
 }

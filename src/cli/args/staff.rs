@@ -6,8 +6,3 @@ pub(in crate::cli) fn new_request_id() -> anyhow::Result<String> {
     let random: [u8; 32] = World::system().random()?;
     Ok(hex::encode(random))
 }
-
-/// Describes the outcome of a request to stop play.
-pub(in crate::cli) const fn describe_stop(is_stopped: bool) -> &'static str {
-    if is_stopped { "play is stopped" } else { "play goes on, because it was resumed after this stop" }
-}

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use tonic::{Request, Status};
 
 use super::dealer::DealerApi;
+use super::fairness::FairnessApi;
+use super::server::ServerApi;
 use super::staff::StaffApi;
 use super::table::TableApi;
 use super::wallet::WalletApi;
@@ -16,6 +18,8 @@ use crate::grpc::layers::connect::read_json::{Members, to_message};
 use crate::identity::Caller;
 use crate::pb;
 use crate::pb::dealer_service_server::DealerService;
+use crate::pb::fairness_service_server::FairnessService;
+use crate::pb::server_service_server::ServerService;
 use crate::pb::staff_service_server::StaffService;
 use crate::pb::table_service_server::TableService;
 use crate::pb::wallet_service_server::WalletService;
@@ -23,7 +27,9 @@ use crate::pb::wallet_service_server::WalletService;
 /// Calls a dealer in this process, as a named caller who may do everything. Its records are marked as repeated.
 pub(crate) struct StaffClient {
     caller: Arc<Caller>,
+    fairness: FairnessApi,
     hands: DealerApi,
+    server: ServerApi,
     staff: StaffApi,
     tables: TableApi,
     wallets: WalletApi,
@@ -34,7 +40,7 @@ macro_rules! calls {
         /// A request that a restore may repeat.
         #[derive(Clone, Debug, PartialEq)]
         pub(crate) enum Call {
-            $($name(pb::$request),)+
+            $($name(Box<pb::$request>),)+
         }
 
         impl Call {
@@ -43,7 +49,7 @@ macro_rules! calls {
             /// Reads the request of the method `name`. Returns `None` if that is not in [`Call::NAMES`].
             pub fn from_json(name: &str, members: Members<'_>) -> Option<Result<Call, BadRequest>> {
                 match name {
-                    $(stringify!($name) => Some(to_message(stringify!($request), members).map(Call::$name)),)+
+                    $(stringify!($name) => Some(to_message(stringify!($request), members).map(Box::new).map(Call::$name)),)+
                     _ => None,
                 }
             }
@@ -58,7 +64,7 @@ macro_rules! calls {
         impl StaffClient {
             pub async fn send(&self, call: Call) -> Result<(), Status> {
                 match call {
-                    $(Call::$name(request) => drop(self.$service.$method(self.wrap(request)).await?),)+
+                    $(Call::$name(request) => drop(self.$service.$method(self.wrap(*request)).await?),)+
                 }
                 Ok(())
             }
@@ -80,6 +86,10 @@ calls! {
     PayFromHouse(PayFromHouseRequest) = wallets.pay_from_house,
     CollectRake(CollectRakeRequest) = wallets.collect_rake,
     LeaveSeat(LeaveSeatRequest) = tables.leave_seat,
+    SetCardKey(SetCardKeyRequest) = fairness.set_card_key,
+    UpdateTable(UpdateTableRequest) = tables.update_table,
+    CloseTable(CloseTableRequest) = tables.close_table,
+    EndLease(EndLeaseRequest) = server.end_lease,
     Settle(SettleRequest) = hands.settle,
     VoidHand(VoidHandRequest) = hands.void_hand,
 }
@@ -89,7 +99,9 @@ impl StaffClient {
         let revocations = Arc::new(RevocationPoller::new(Arc::clone(&dealer), Arc::new(Callers::anybody())));
         StaffClient {
             caller: Arc::new(Caller { name: caller.to_owned(), ..Caller::anybody() }),
+            fairness: FairnessApi(Arc::clone(&dealer)),
             hands: DealerApi(Arc::clone(&dealer)),
+            server: ServerApi(Arc::clone(&dealer)),
             tables: TableApi(Arc::clone(&dealer)),
             wallets: WalletApi(Arc::clone(&dealer)),
             staff: StaffApi { dealer, revocations },

@@ -1,5 +1,6 @@
 //! Opens one read-only transaction, without checking the schema or the server's role.
 
+use sqlx::error::DatabaseError;
 use sqlx::{AssertSqlSafe, PgConnection};
 
 use super::error::Failure;
@@ -22,4 +23,9 @@ pub(in crate::store) async fn begin(settings: &PostgresSettings) -> Result<PgCon
 
 pub(in crate::store) fn read_error(error: sqlx::Error) -> StoreError {
     Failure::from(error).into_read_error()
+}
+
+pub(in crate::store) fn is_lock_timeout(error: &sqlx::Error) -> bool {
+    const LOCK_NOT_AVAILABLE: &str = "55P03";
+    error.as_database_error().and_then(DatabaseError::code).is_some_and(|code| code == LOCK_NOT_AVAILABLE)
 }

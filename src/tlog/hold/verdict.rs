@@ -51,8 +51,8 @@ impl fmt::Display for Hold {
                 f,
                 "the room is held, because the database lacks what this dealer has seen. Check that --database names \
                  the right one. If it was restored, run `razz-dealer recover --hold`, {RESTORE}. For a new room, or \
-                 after a rehearsal, stop the dealer and delete the file beside its key whose name ends in .witness. A \
-                 new room also needs a new log key"
+                 after a rehearsal, stop the dealer and delete its witness file, which by default is beside its key \
+                 and ends in .witness. A new room also needs a new log key"
             ),
             Hold::Copy => write!(
                 f,

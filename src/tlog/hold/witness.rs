@@ -24,6 +24,11 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
+    /// Whether this is known to be a witness of the room with this ID.
+    pub fn is_of(&self, room: Option<TreeHash>) -> bool {
+        room.is_some() && room == self.first_leaf
+    }
+
     /// Returns the number of the staff record to pass to `read_reach`.
     pub fn staff_number(&self) -> i64 {
         self.staff_record.map_or(0, |record| record.number)

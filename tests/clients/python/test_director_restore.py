@@ -102,7 +102,8 @@ class RestoredRoom(Room):
         """Writes the lines that match, without those for tables that the backup lacks."""
         with closing(sqlite3.connect(self.folder / self.database)) as db:
             table_ids = [None, *(str(UUID(bytes=table_id)) for (table_id,) in db.execute("SELECT id FROM tables"))]
-        kept = [line for line in lost if re.match(pattern, line) and json.loads(line).get("tableId") in table_ids]
+        requests = [line for line in lost if "call" in json.loads(line)]
+        kept = [line for line in requests if re.match(pattern, line) and json.loads(line).get("tableId") in table_ids]
         (self.folder / "lost").write_text("\n".join(kept) + "\n")
 
     def released_plan(self):

@@ -88,8 +88,10 @@ def serve(sandbox, *options, certificate=None):
     log = sandbox.folder / "service.log"
     database = [] if "--config" in options else ["--database", sandbox.database]
     command = [sandbox.binary, "serve", "--listen", "127.0.0.1:0", *database, *options]
+    # A dealer whose keys are in no file has no default place for its witness.
+    environment = sandbox.environment | ({"RAZZ_WITNESS_FILE": "witness"} if "RAZZ_KEYS" in sandbox.environment else {})
     with log.open("w") as output:
-        process = subprocess.Popen(command, cwd=sandbox.folder, env=sandbox.environment, stdout=output, stderr=output)
+        process = subprocess.Popen(command, cwd=sandbox.folder, env=environment, stdout=output, stderr=output)
 
     def find_address():
         assert process.poll() is None, f"the service did not start: {log.read_text()}"

@@ -4,13 +4,13 @@ use std::path::Path;
 
 use razz_dealer::pb;
 use sqlx::{Connection as _, PgConnection};
-use support::command::ServeProcess;
+use support::command::{Process, ServeProcess, command, run};
 use support::database::{self, Cluster, Database};
 use support::errors::assert_error;
 use support::fleet::Fleet;
 use support::requests::{deposit, player};
 use support::test_dealer::TestDb;
-use support::wait::eventually;
+use support::wait::{TIMEOUT, eventually};
 
 support::on_both_stores!(damaged_log_is_no_proof_of_a_loss: slow);
 
@@ -77,19 +77,57 @@ async fn two_rooms_can_share_a_deck_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn dealer_serves_although_it_cannot_save_its_witness() {
-    let fleet = Fleet::create().await;
-    let file = Path::new(&fleet.key_file()).join("witness").display().to_string();
+async fn dealer_of_another_room_or_log_key_at_the_same_address_holds_only_itself() {
+    let production = Fleet::create().await;
+    let (production_key, _) = production.start_log();
+    let serve_production =
+        || production.serve_with(&production.database.dealer_url(), &["--tlog-key-file", &production_key]);
+    pay_and_stop(serve_production()).await;
+    let staging_copy = Fleet::with_database(production.database.copy().await);
+    database::run(&staging_copy.database.owner_url(), "DELETE FROM stamps").await;
 
-    let serve = fleet.serve_with(&fleet.database.dealer_url(), &["--witness-file", &file]);
+    for staging in [Fleet::create().await, staging_copy] {
+        let (url, key) = (staging.database.dealer_url(), staging.path("staging.key").display().to_string());
+        assert_eq!(run(&["tlog", "new-key", &key, "--name", "staging.example/razz"]).code, Some(0));
+        assert_eq!(run(&["tlog", "start", "--database", &url, "--tlog-key-file", &key]).code, Some(0));
+        pay_and_stop(staging.serve_with(&url, &["--tlog-key-file", &key])).await;
+        // Behind a pooler, both rooms would have had production's address.
+        let witness = std::fs::read_to_string(format!("{key}.witness")).expect("a witness");
+        let witness = witness.replace(staging.database.name(), production.database.name());
+        std::fs::write(format!("{key}.witness"), witness).expect("written");
 
-    serve.wait_for_log("the witness cannot be saved");
-    pay_and_stop(serve).await;
+        let mistaken = staging.serve_with(&production.database.dealer_url(), &["--tlog-key-file", &key]);
+
+        mistaken.wait_for_log(r#""cause":"behind""#);
+        pay_and_stop(serve_production()).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
-async fn lock_on_the_stamps_stops_no_payment() {
+async fn dealer_without_a_place_for_its_witness_starts_only_with_none() {
+    let fleet = Fleet::create().await;
+    let keys = std::fs::read_to_string(fleet.key_file()).expect("a key");
+    let unwritable = Path::new(&fleet.key_file()).join("witness").display().to_string();
+    let serve = |witness: &str| {
+        let mut serve = command(&["serve", "--listen", "127.0.0.1:0", "--log-json", "--witness-file", witness]);
+        serve.env("RAZZ_DATABASE", fleet.database.dealer_url()).env("RAZZ_KEYS", &keys);
+        serve
+    };
+
+    for (witness, cause) in [("", "no key is in a file"), (&unwritable, "cannot be written")] {
+        let refused = Process::spawn(serve(witness)).finish(TIMEOUT);
+
+        assert_eq!(refused.code, Some(2), "{}", refused.err);
+        assert!(refused.err.contains(cause) && refused.err.contains("`--witness-file none`"), "{}", refused.err);
+    }
+    pay_and_stop(ServeProcess::spawn(serve("none"))).await;
+    assert!(!Path::new("none").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn lock_on_the_stamps_and_the_log_stops_no_payment() {
     let fleet = Fleet::create().await;
     let serve = fleet.serve();
     let mut client = serve.client().await;
@@ -98,8 +136,8 @@ async fn lock_on_the_stamps_stops_no_payment() {
         .expect("the server");
 
     // New connections make the dealer check which database it has reached.
-    let lock_and_disconnect = "BEGIN; LOCK stamps; SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity \
-                               WHERE datname = current_database() AND usename = 'dealer'";
+    let lock_and_disconnect = "BEGIN; LOCK stamps, tlog_leaves; SELECT pg_terminate_backend(pid, 10000) \
+                               FROM pg_stat_activity WHERE datname = current_database() AND usename = 'dealer'";
     sqlx::raw_sql(lock_and_disconnect).execute(&mut admin).await.expect("a lock");
 
     let request = deposit(1, 100);

@@ -151,9 +151,11 @@ class Terminal(ExitStack):
             self.run(commands.replace("--hold", instead_of_hold))
 
     def list_lost(self, departures: str = "--departures ''") -> list[Object]:
-        """Follows step 3."""
+        """Follows step 3, and returns the requests."""
         self.run(LIST.replace("--departures ''", departures))
-        return [json.loads(line) for line in self.read("lost.jsonl").splitlines() if line]
+        first, *requests, last = map(json.loads, self.read("lost.jsonl").splitlines())
+        assert (first["list"], last["list"]) == ("begin", "end")
+        return requests
 
     def repeat(self, lines: list[Object], exit_code: int = 0) -> str:
         """Follows step 4 with these lines, and returns both outputs."""

@@ -159,6 +159,7 @@ def serve(database):
         write_keys(folder)
         log = folder / "log"
         command = [BINARY, "serve", "--listen=127.0.0.1:0", "--database", database.dealer, "--http-json"]
+        command.append("--witness-file=none")
         command += ["--tlog-key-file=tlog.key", "--token-keys=jwks.json"]
         with log.open("w") as output:
             process = subprocess.Popen(command, cwd=folder, env=ENVIRONMENT, stdout=output, stderr=output)

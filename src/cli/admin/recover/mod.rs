@@ -1,40 +1,32 @@
 //! `razz-dealer recover`: takes the steps of a restore, or lists open hands and settles those that are due.
 
-mod advice;
-mod hands;
-mod hold;
-mod level;
-mod lines;
 mod list;
 mod release;
-mod repeat;
-mod resume;
-mod shared;
-mod stop;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Context;
 use clap::ArgGroup;
 use jiff::Timestamp;
-use stop::StopArgs;
+use release::LogKeyFiles;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::times::Time;
 use crate::cli::args::witness::WitnessOptions;
 use crate::cli::args::{deck_keys, zone};
-use crate::cli::output::with_warnings_printed;
+use crate::cli::exit::{CLEAN, FINDING, RewordedError, UNAVAILABLE};
+use crate::cli::output::{format_error_chain, warn, with_warnings_printed};
 use crate::config::{DatabaseUrl, KeysConfig, LogKeysConfig, PostgresConfig, WitnessConfig};
 use crate::dealer::{Dealer, Decks};
 use crate::fairness::{SealingKey, SealingKeys};
 use crate::record::Micros;
+use crate::restore::hands::Plan;
+use crate::restore::resume::{ForkedLog, Restore};
+use crate::restore::{Outcome, Output, hold, lines, stop};
 use crate::store::Store;
-use crate::tlog::hold::Witness;
+use crate::store::loss::RestoreLock;
 use crate::world::World;
-
-/// The caller in the records that this command writes.
-const CALLER: &str = crate::record::RECOVER;
 
 /// All options of `recover`.
 #[derive(Clone, Debug, clap::Args)]
@@ -51,7 +43,7 @@ at the other tables are still handled.
 
 Exit codes: 0 success, 1 the list is incomplete, one of its lines was rejected, the log has forked, or a hand cannot be
 read, voided or settled, 2 wrong usage or input, or the database is not set up for this command, 3 the database is
-unavailable.")]
+unavailable, or another --resume is running.")]
 #[command(group = ArgGroup::new("step").args(["hold", "old", "resume", "moved"])
     .conflicts_with_all(["dry_run", "void_dealt_before", "stop_play", "reason", "request_id"]))]
 pub(in crate::cli) struct RecoverArgs {
@@ -63,7 +55,7 @@ pub(in crate::cli) struct RecoverArgs {
     list: list::ListArgs,
     /// Repeat the requests in this file, or with `-` those on standard input, and end the hold. First stops play and
     /// voids the unfinished hands. If every request succeeds, it starts a new signed log. Needs the deck keys and the
-    /// log key.
+    /// log key. A list that is cut, or was written for another room or restore, is refused.
     #[arg(long, value_name = "FILE", conflicts_with = "departure_choice")]
     resume: Option<PathBuf>,
     /// End the hold after a planned move of the database. Use this only if the move has lost nothing, because all
@@ -94,9 +86,35 @@ pub(in crate::cli) struct RecoverArgs {
     stop: StopArgs,
 }
 
+#[derive(Clone, Debug, Default, clap::Args)]
+struct StopArgs {
+    /// First stop play at all tables, until staff run `razz-dealer resume-play`.
+    #[arg(long)]
+    stop_play: bool,
+    /// The reason for --stop-play, up to 200 characters. The default says that the database was restored.
+    #[arg(long, value_name = "TEXT", requires = "stop_play")]
+    reason: Option<String>,
+    /// The idempotency key for --stop-play. A later run with the same key does not stop play again.
+    #[arg(long, value_name = "ID", requires = "stop_play")]
+    request_id: Option<String>,
+}
+
 impl RecoverArgs {
-    fn load_witness(&self, url: &DatabaseUrl) -> Option<Witness> {
-        WitnessOptions { url, keys: &self.keys, log_keys: &self.log_keys, witness: &self.witness }.load()
+    const fn witness_options<'a>(&'a self, url: &'a DatabaseUrl) -> WitnessOptions<'a> {
+        WitnessOptions { url, keys: &self.keys, log_keys: &self.log_keys, witness: &self.witness }
+    }
+}
+
+/// Prints results on standard output, and warnings on standard error.
+struct Terminal;
+
+impl Output for Terminal {
+    fn say(&self, line: &str) {
+        say!("{line}");
+    }
+
+    fn warn(&self, line: &str) {
+        warn(line);
     }
 }
 
@@ -104,34 +122,72 @@ impl RecoverArgs {
 pub(in crate::cli) async fn run(args: &RecoverArgs) -> anyhow::Result<u8> {
     let url = DatabaseUrl::parse(&args.database)?;
     let postgres = &args.postgres;
+    let witness = args.witness_options(&url);
 
-    if args.hold {
-        Box::pin(with_store(&url, postgres, Mode::Write, hold::hold_room)).await
+    let outcome = if args.hold {
+        Box::pin(with_store(&url, postgres, Mode::Write, |store| async move {
+            hold::hold_room(&*store, &Terminal).await?;
+            Ok(Outcome::Done)
+        }))
+        .await
     } else if args.list.old.is_some() {
-        list::run(&args.list, &url, postgres, args.load_witness(&url).as_ref()).await
+        Box::pin(list::run(&args.list, &url, postgres, witness.load().as_ref())).await
     } else if args.moved {
-        // An unreadable witness is only logged, and the operator must learn that the move was checked without it.
-        let witness = with_warnings_printed(async { args.load_witness(&url) }).await;
-        Box::pin(with_store(&url, postgres, Mode::Write, |store| hold::accept_move(store, witness))).await
+        Box::pin(with_store(&url, postgres, Mode::Write, |store| async move {
+            // An unreadable witness is only logged, and the operator must learn that the move was checked without it.
+            let guard = with_warnings_printed(async { witness.build_guard(&store) }).await;
+            hold::accept_move(&*store, &guard, &Terminal).await?;
+            Ok(Outcome::Done)
+        }))
+        .await
     } else if let Some(file) = &args.resume {
-        let restore = resume::Restore::read_inputs(args, &url, file)?;
-        Box::pin(with_store(&url, postgres, Mode::Write, |store| restore.run(store))).await
+        Box::pin(resume(args, &url, file)).await
     } else {
-        Box::pin(run_on_hands(args)).await
-    }
+        Box::pin(run_on_hands(args, &url)).await
+    };
+
+    Ok(match outcome? {
+        Outcome::Done => CLEAN,
+        Outcome::Unfinished => FINDING,
+        Outcome::Busy => UNAVAILABLE,
+    })
 }
 
 /// Opens the database for `work`, and closes it whatever the result.
-async fn with_store<F: Future<Output = anyhow::Result<u8>>>(
+async fn with_store<F: Future<Output = anyhow::Result<Outcome>>>(
     url: &DatabaseUrl,
     postgres: &PostgresConfig,
     mode: Mode,
     work: impl FnOnce(Arc<dyn Store>) -> F,
-) -> anyhow::Result<u8> {
+) -> anyhow::Result<Outcome> {
     let store = database::open(url, postgres, mode).await?;
     let outcome = work(Arc::clone(&store)).await;
     store.close().await;
     outcome.with_context(|| format!("database {url}"))
+}
+
+async fn resume(args: &RecoverArgs, url: &DatabaseUrl, file: &Path) -> anyhow::Result<Outcome> {
+    let list = lines::read_list(file)?;
+    let deck_keys = load_deck_keys(url, &args.keys)?;
+    let log_keys = LogKeyFiles::load(url, &args.log_keys)?;
+    let restore = Restore { list, deck_keys, log_keys: &log_keys, witness: args.witness_options(url).load() };
+
+    let outcome = with_store(url, &args.postgres, Mode::Write, |store| async move {
+        let mut lock = match url {
+            DatabaseUrl::Postgres(url) => {
+                RestoreLock::acquire(&database::postgres_settings(url, &args.postgres)).await?
+            }
+            DatabaseUrl::Sqlite(_) => RestoreLock::default(),
+        };
+        Box::pin(restore.run(store, &mut lock, &Terminal)).await
+    });
+    outcome.await.map_err(|error| {
+        if error.is::<ForkedLog>() {
+            RewordedError { message: format_error_chain(&error), code: FINDING }.into()
+        } else {
+            error
+        }
+    })
 }
 
 fn load_deck_keys(url: &DatabaseUrl, config: &KeysConfig) -> anyhow::Result<SealingKeys> {
@@ -142,13 +198,13 @@ fn load_deck_keys(url: &DatabaseUrl, config: &KeysConfig) -> anyhow::Result<Seal
     })
 }
 
-async fn run_on_hands(args: &RecoverArgs) -> anyhow::Result<u8> {
-    let stop = args.stop.to_request()?;
-    let url = DatabaseUrl::parse(&args.database)?;
-    let keys = load_deck_keys(&url, &args.keys)?;
+async fn run_on_hands(args: &RecoverArgs, url: &DatabaseUrl) -> anyhow::Result<Outcome> {
+    let StopArgs { stop_play, reason, request_id } = &args.stop;
+    let stop = stop_play.then(|| stop::build_request(reason.as_deref(), request_id.as_deref())).transpose()?;
+    let keys = load_deck_keys(url, &args.keys)?;
 
     let mode = if args.dry_run { Mode::Read } else { Mode::Write };
-    with_store(&url, &args.postgres, mode, |store| async move {
+    with_store(url, &args.postgres, mode, |store| async move {
         let dealer = Dealer::new(store, World::system(), keys, Decks::OsEntropy);
         // `now` is read from the dealer's clock, which stamped the deals. This machine's clock may differ.
         let void_before = args.void_dealt_before.map(|time| resolve_time(time, dealer.time())).transpose();
@@ -156,10 +212,12 @@ async fn run_on_hands(args: &RecoverArgs) -> anyhow::Result<u8> {
 
         match &stop {
             Some(_) if args.dry_run => say!("no stop of play was recorded (dry run)"),
-            Some(request) => stop::stop_play(&dealer, request).await?,
+            Some(request) => stop::stop_play(&dealer, request, &Terminal).await?,
             None => {}
         }
-        Ok(hands::recover_hands(&dealer, args.dry_run, void_before).await?)
+
+        let plan = Plan::list(&dealer, void_before, &Terminal).await?;
+        Ok(if args.dry_run { plan.finish_dry_run(&Terminal) } else { plan.carry_out(&dealer, &Terminal).await? })
     })
     .await
 }

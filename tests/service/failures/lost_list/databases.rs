@@ -16,6 +16,8 @@ support::on_both_stores!(
     one_database_under_two_names_is_refused,
     unreadable_old_database_lists_nothing,
     findings_come_with_the_list,
+    database_of_another_room_is_refused,
+    payments_are_listed_although_the_old_lease_is_unreadable,
 );
 
 fn lost_deposit() -> [Value; 1] {
@@ -59,6 +61,29 @@ async fn unreadable_old_database_lists_nothing(old: &TestDb) {
         assert_refused(&output, cause);
         assert!(output.err.contains("nothing was listed: the old database"), "{}", output.err);
     }
+}
+
+async fn database_of_another_room_is_refused(db: &TestDb) {
+    let other = TestDb::sqlite();
+    let server = open_room(db).await;
+    server.dealer.log().catch_up().await.expect("a first leaf");
+    server.stop().await;
+    send_all(open_room(&other).await, &[deposit("stranger", 5, "in")]).await;
+
+    let output = run_list(&other.dealer_url(), &db.dealer_url(), NO_DEPARTURES);
+
+    assert_refused(&output, "the old database belongs to another room");
+}
+
+async fn payments_are_listed_although_the_old_lease_is_unreadable(old: &TestDb) {
+    let restored = lose(old, &[], &lost_deposit()).await;
+    old.tamper("ALTER TABLE platform_lease RENAME renewed_at TO damaged").await;
+
+    let output = run_list(&old.dealer_url(), &restored.dealer_url(), NO_DEPARTURES);
+
+    assert_eq!(output.code, Some(1), "{}", output.err);
+    assert!(output.out.contains("Deposit") && !output.out.contains(r#""end""#), "{}", output.out);
+    assert!(output.err.contains("may be incomplete, because the lease cannot be read"), "{}", output.err);
 }
 
 async fn findings_come_with_the_list(old: &TestDb) {
@@ -109,7 +134,7 @@ async fn old_database_may_be_a_standby_of_another_kind_of_store() {
     let standby = primary.start_standby();
     let TestDb::Postgres(fleet) = &old else { unreachable!("it was created on Postgres") };
     let restored = TestDb::sqlite();
-    send_all(open_room(&restored).await, &[]).await;
+    restored.store().await.close().await;
 
     let url = database::url(standby.url(), Some("dealer"), fleet.database.name());
     let output = run_list(&url, &restored.url(), NO_DEPARTURES);

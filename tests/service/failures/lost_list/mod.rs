@@ -30,16 +30,21 @@ async fn open_room(db: &TestDb) -> TestServer {
     server
 }
 
-/// Copies a database that is not open.
+/// Copies a database that is not open, and lets dealers serve the copy.
 async fn copy(db: &TestDb) -> TestDb {
-    match db {
+    let copy = match db {
         TestDb::Sqlite(_) => {
             let copy = TestDb::sqlite();
             std::fs::copy(db.url(), copy.url()).expect("a copy");
             copy
         }
         TestDb::Postgres(fleet) => TestDb::Postgres(Fleet::with_database(fleet.database.copy().await)),
-    }
+    };
+
+    let store = copy.store().await;
+    store.parts().stamps.replace_stamps(None).await.expect("a planned move");
+    store.close().await;
+    copy
 }
 
 fn parse_house_payment(line: &Value) -> pb::PayFromHouseRequest {
@@ -141,7 +146,7 @@ fn run_list(old: &str, restored: &str, options: &[&str]) -> RunOutput {
     run(&[&["recover", "--database", restored, "--old", old], options].concat())
 }
 
-/// Returns the lines without their original caller and time, and the notes.
+/// Returns the requests without their original caller and time, and the notes. The list must be complete.
 #[track_caller]
 fn list(old: &TestDb, restored: &TestDb, options: &[&str]) -> (Vec<Value>, String) {
     parse_list(run_list(&old.dealer_url(), &restored.dealer_url(), options))
@@ -151,7 +156,10 @@ fn list(old: &TestDb, restored: &TestDb, options: &[&str]) -> (Vec<Value>, Strin
 fn parse_list(output: RunOutput) -> (Vec<Value>, String) {
     assert_eq!(output.code, Some(0), "{}", output.err);
     let parse = |line| without(&serde_json::from_str(line).expect("JSON"), &["by", "time"]);
-    (output.out.trim().lines().map(parse).collect(), output.err)
+    let lines: Vec<Value> = output.out.lines().map(parse).collect();
+    let [first, requests @ .., last] = &lines[..] else { panic!("a list has at least two lines: {}", output.out) };
+    assert_eq!([&first["list"], &last["list"]], ["begin", "end"]);
+    (requests.to_vec(), output.err)
 }
 
 fn without(line: &Value, fields: &[&str]) -> Value {

@@ -2,9 +2,11 @@
 
 mod kills;
 mod lines;
+mod protections;
 mod refusals;
 mod repeated;
 mod room;
+mod wrong_lists;
 
 use std::fs;
 
@@ -59,7 +61,8 @@ async fn restore_repeats_what_was_lost_and_leaves_play_stopped(old: &TestDb) {
 
     assert_exit(&resumed, 0, &["1 voided", "the hold has ended, and play is stopped"]);
     let listed_again = list_lost();
-    assert_eq!((listed_again.code, &*listed_again.out), (Some(0), "\n"), "{}", listed_again.err);
+    assert_exit(&listed_again, 0, &["shows only what that restore has not repeated"]);
+    assert!(!listed_again.out.contains("call"), "{}", listed_again.out);
     assert_exit(&room.resume(&db, &[]), 2, &["not held, so nothing was changed. A restore ended its last hold at 20"]);
 
     // The platform retries its requests, and then play resumes.
@@ -157,7 +160,10 @@ async fn list_from_an_outdated_old_database_is_called_incomplete(live: &TestDb) 
     stop(dealer, client);
     let list = |old: &TestDb| room.run(&restored, &["recover", "--old", &old.dealer_url(), "--no-departures"]);
 
-    assert_exit(&list(&outdated), 1, &["the old database also lacks entries that a dealer has seen"]);
+    let incomplete = list(&outdated);
+
+    assert_exit(&incomplete, 1, &["the old database also lacks entries that a dealer has seen"]);
+    assert_exit(&room.resume_text(&restored, &incomplete.out), 2, &["lacks the list's last line"]);
     assert_exit(&list(live), 0, &["Withdraw"]);
 }
 

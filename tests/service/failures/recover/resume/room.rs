@@ -107,6 +107,16 @@ impl Room {
         finish(self.resume_command(db, lines))
     }
 
+    /// Repeats a list as `--old` has printed it.
+    pub fn resume_text(&self, db: &TestDb, text: &str) -> RunOutput {
+        fs::write(self.path("lost.jsonl"), text).expect("a list");
+        self.run(db, &["recover", "--resume", &self.path("lost.jsonl")])
+    }
+
+    pub fn list(&self, old: &TestDb, restored: &TestDb) -> RunOutput {
+        self.run(restored, &["recover", "--old", &old.dealer_url(), "--departures", ""])
+    }
+
     /// Asserts that the database has a stored hold, which a planned move cannot end.
     #[track_caller]
     pub fn assert_held(&self, db: &TestDb) {

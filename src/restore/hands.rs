@@ -1,11 +1,10 @@
 //! Lists the open hands, voids those whose cards may be known, and settles those that are due.
 
-use super::CALLER;
-use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
+use super::{CALLER, Outcome, Output};
 use crate::dealer::{Dealer, DealerError, OpenHand, PendingStep, RequestContext, TableRequest};
 use crate::engine::{Rejection, Viewer};
 use crate::history::rfc3339;
-use crate::ledger::TableId;
+use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 use crate::text::escape_for_terminal;
 
@@ -14,38 +13,6 @@ pub(super) const VOID_REASON: &str = "the database lost its latest records, so l
 
 /// How far a running dealer's clock may be ahead of this command's, in microseconds.
 const CLOCK_TOLERANCE: i64 = 5_000_000;
-
-/// Lists the open hands, voids the unfinished ones that were dealt before `void_before`, and settles those that are
-/// due. Returns the exit code.
-pub(super) async fn recover_hands(
-    dealer: &Dealer,
-    dry_run: bool,
-    void_before: Option<Micros>,
-) -> Result<u8, DealerError> {
-    let mut plan = Plan { void_before, ..Plan::default() };
-    for hand in read_open_hands(dealer).await? {
-        let label = format!("{}  table {} hand {}", hand.id, hand.table, hand.hand);
-        let state = plan.add_hand(dealer, hand).await?;
-        say!("{label}: {}", escape_for_terminal(&state));
-    }
-
-    plan.print_summary();
-    let problems = plan.damaged + plan.unsettled_without_key + plan.unvoided_without_key + plan.dealt_in_future;
-    let mut code = if problems > 0 { FINDING } else { CLEAN };
-
-    if dry_run {
-        if void_before.is_some() {
-            say!("0 voided (dry run), {} would be voided", plan.to_void.len());
-        }
-        say!("0 settled (dry run)");
-        return Ok(code);
-    }
-
-    if void_before.is_some() {
-        code = code.max(void_hands(dealer, &plan.to_void).await?);
-    }
-    Ok(code.max(settle_hands(dealer, &plan.to_settle).await?))
-}
 
 pub(super) async fn read_open_hands(dealer: &Dealer) -> Result<Vec<OpenHand>, DealerError> {
     let mut hands = Vec::new();
@@ -62,10 +29,10 @@ pub(super) async fn read_open_hands(dealer: &Dealer) -> Result<Vec<OpenHand>, De
 
 /// The open hands, sorted by what to do with them.
 #[derive(Default)]
-struct Plan {
+pub(crate) struct Plan {
     void_before: Option<Micros>,
     to_void: Vec<OpenHand>,
-    to_settle: Vec<(TableId, u64)>,
+    to_settle: Vec<OpenHand>,
     /// The number of hands that wait for an action or a cut.
     unfinished: usize,
     /// The number of hands that are played out, but not due yet.
@@ -78,6 +45,46 @@ struct Plan {
 }
 
 impl Plan {
+    /// Lists the open hands, and plans to void the unfinished ones that were dealt before `void_before`, and to settle
+    /// those that are due.
+    pub async fn list(dealer: &Dealer, void_before: Option<Micros>, out: &dyn Output) -> Result<Plan, DealerError> {
+        let mut plan = Plan { void_before, ..Plan::default() };
+        for hand in read_open_hands(dealer).await? {
+            let label = format!("{}  table {} hand {}", hand.id, hand.table, hand.hand);
+            let state = plan.add_hand(dealer, hand).await?;
+            say!(out, "{label}: {}", escape_for_terminal(&state));
+        }
+
+        plan.print_summary(out);
+        Ok(plan)
+    }
+
+    /// Leaves these hands unsettled, although they are due.
+    pub(super) fn keep_open(&mut self, is_kept: impl Fn(HandId) -> bool) {
+        self.to_settle.retain(|hand| !is_kept(hand.id));
+    }
+
+    pub fn finish_dry_run(&self, out: &dyn Output) -> Outcome {
+        if self.void_before.is_some() {
+            say!(out, "0 voided (dry run), {} would be voided", self.to_void.len());
+        }
+        out.say("0 settled (dry run)");
+        self.outcome()
+    }
+
+    pub async fn carry_out(&self, dealer: &Dealer, out: &dyn Output) -> Result<Outcome, DealerError> {
+        let mut outcome = self.outcome();
+        if self.void_before.is_some() {
+            outcome = outcome.max(void_hands(dealer, &self.to_void, out).await?);
+        }
+        Ok(outcome.max(settle_hands(dealer, &self.to_settle, out).await?))
+    }
+
+    const fn outcome(&self) -> Outcome {
+        let problems = self.damaged + self.unsettled_without_key + self.unvoided_without_key + self.dealt_in_future;
+        if problems > 0 { Outcome::Unfinished } else { Outcome::Done }
+    }
+
     /// Adds a hand to the plan, and returns a description of its state.
     async fn add_hand(&mut self, dealer: &Dealer, hand: OpenHand) -> Result<String, DealerError> {
         let now = dealer.time();
@@ -95,7 +102,7 @@ impl Plan {
                 Ok("played out: due for settlement, but the key of its deck is missing".to_owned())
             }
             Ok(PendingStep::Settle(_)) => {
-                self.to_settle.push((hand.table, hand.hand));
+                self.to_settle.push(hand);
                 Ok("played out: due for settlement".to_owned())
             }
             Ok(PendingStep::Player(seat)) => {
@@ -136,22 +143,24 @@ impl Plan {
         Ok(format!("{state}: must be voided"))
     }
 
-    fn print_summary(&self) {
+    fn print_summary(&self, out: &dyn Output) {
         let Plan { unfinished, played_out, damaged, unsettled_without_key, unvoided_without_key, .. } = *self;
         let due = self.to_settle.len() + unsettled_without_key;
-        say!("{unfinished} wait for a player, {played_out} are played out and wait for Settle, {due} are due");
+        say!(out, "{unfinished} wait for a player, {played_out} are played out and wait for Settle, {due} are due");
 
         if damaged > 0 {
-            say!("{damaged} cannot be read: run `razz-dealer reconcile` for details");
+            say!(out, "{damaged} cannot be read: run `razz-dealer reconcile` for details");
         }
         if unsettled_without_key > 0 {
             say!(
+                out,
                 "{unsettled_without_key} must open their decks: name the key with --key-file. Without it, only `serve` \
                  settles them"
             );
         }
         if unvoided_without_key > 0 {
             say!(
+                out,
                 "{unvoided_without_key} cannot be voided without their deck key: name it with --key-file. If it is \
                  lost, nobody can play these hands, so use `razz-dealer void`, or in a restore a VoidHand line"
             );
@@ -161,10 +170,11 @@ impl Plan {
         if newer > 0
             && let Some(time) = self.void_before
         {
-            say!("{newer} were dealt at or after {}, and stay open", rfc3339(time));
+            say!(out, "{newer} were dealt at or after {}, and stay open", rfc3339(time));
         }
         if self.dealt_in_future > 0 {
             say!(
+                out,
                 "{} of them were dealt in the future, so the clock is behind: correct it, or name a later time",
                 self.dealt_in_future
             );
@@ -172,9 +182,8 @@ impl Plan {
     }
 }
 
-/// Voids the hands, and returns the exit code.
-async fn void_hands(dealer: &Dealer, hands: &[OpenHand]) -> Result<u8, DealerError> {
-    let mut code = CLEAN;
+async fn void_hands(dealer: &Dealer, hands: &[OpenHand], out: &dyn Output) -> Result<Outcome, DealerError> {
+    let mut outcome = Outcome::Done;
     let mut voided = 0;
 
     for &OpenHand { table, id, hand, .. } in hands {
@@ -194,24 +203,24 @@ async fn void_hands(dealer: &Dealer, hands: &[OpenHand]) -> Result<u8, DealerErr
             _ if error.is_transient() => "its table is busy: run this command again".to_owned(),
             _ => error.to_string(),
         };
-        say!("table {table} hand {hand}: cannot be voided: {}", escape_for_terminal(&why));
-        code = code.max(if error.is_transient() { UNAVAILABLE } else { FINDING });
+        say!(out, "table {table} hand {hand}: cannot be voided: {}", escape_for_terminal(&why));
+        outcome = outcome.max(if error.is_transient() { Outcome::Busy } else { Outcome::Unfinished });
     }
 
-    say!("{voided} voided");
-    Ok(code)
+    say!(out, "{voided} voided");
+    Ok(outcome)
 }
 
-/// Settles the hands, and returns the exit code.
-async fn settle_hands(dealer: &Dealer, hands: &[(TableId, u64)]) -> Result<u8, DealerError> {
-    let round = dealer.settle_due(hands).await?;
+async fn settle_hands(dealer: &Dealer, hands: &[OpenHand], out: &dyn Output) -> Result<Outcome, DealerError> {
+    let hands: Vec<(TableId, u64)> = hands.iter().map(|hand| (hand.table, hand.hand)).collect();
+    let round = dealer.settle_due(&hands).await?;
     for (table, hand, error) in &round.failed {
-        say!("table {table} hand {hand}: cannot be settled: {}", escape_for_terminal(&error.to_string()));
+        say!(out, "table {table} hand {hand}: cannot be settled: {}", escape_for_terminal(&error.to_string()));
     }
-    say!("{} settled", round.settled);
+    say!(out, "{} settled", round.settled);
     if round.busy > 0 {
-        say!("{} could not be settled, because their tables were busy: run this command again", round.busy);
-        return Ok(UNAVAILABLE);
+        say!(out, "{} could not be settled, because their tables were busy: run this command again", round.busy);
+        return Ok(Outcome::Busy);
     }
-    Ok(if round.failed.is_empty() { CLEAN } else { FINDING })
+    Ok(if round.failed.is_empty() { Outcome::Done } else { Outcome::Unfinished })
 }

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
-use crate::cli::args::staff::new_request_id;
+use super::{Output, new_request_id};
 use crate::client::FailedCall;
 use crate::grpc::{JsonMembers, StaffClient};
 use crate::pb;
@@ -27,7 +27,7 @@ impl SetLevel {
     }
 
     /// Updates all open tables of the tournament. Play must be stopped, so that a repetition gives the same schedule.
-    pub async fn apply(&self, client: &StaffClient) -> Result<(), FailedCall> {
+    pub async fn apply(&self, client: &StaffClient, out: &dyn Output) -> Result<(), FailedCall> {
         let filter = pb::ListTablesRequest { currency: self.currency.clone(), ..Default::default() };
         let tables = client.read_tables(filter).await?;
         let tables: Vec<_> =
@@ -44,7 +44,7 @@ impl SetLevel {
             let table = client.update_table(update).await?;
             let level = table.level.unwrap_or_default();
             let minutes = (length(level.time_left).as_secs() + 30) / 60;
-            say!("table {}: level {}, minutes left: {minutes}", table.table_id, level.number);
+            say!(out, "table {}: level {}, minutes left: {minutes}", table.table_id, level.number);
         }
         Ok(())
     }

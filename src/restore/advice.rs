@@ -3,7 +3,7 @@
 use prost::Message;
 use serde_json::json;
 
-use super::shared::SEAMLESS_REFERENCE;
+use super::{Output, SEAMLESS_REFERENCE};
 use crate::client::FailedCall;
 use crate::grpc::{Call, StaffClient};
 use crate::ledger::HOUSE;
@@ -27,13 +27,13 @@ impl Advice {
         Advice { text: text.into(), ..Advice::default() }
     }
 
-    pub fn print(&self, line_number: usize) {
+    pub fn print(&self, out: &dyn Output, line_number: usize) {
         for table in &self.seats {
-            say!("  The player has a seat at table {table}.");
+            say!(out, "  The player has a seat at table {table}.");
         }
-        say!("line {line_number}: {}", self.text);
+        say!(out, "line {line_number}: {}", self.text);
         if let Some(line) = &self.suggested_line {
-            say!("{}", escape_json(line));
+            say!(out, "{}", escape_json(line));
         }
     }
 }

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::super::shared::LOST_HANDS_WARNING;
 use super::line::{Call, Line};
 use super::order::{ContradictoryOrder, merge_streams};
 use super::{quote, split_wallet_key};
 use crate::ledger::Purpose;
 use crate::pb::TransferType;
 use crate::record::{SEIZURE_REFERENCE, WalletRecord, payment_hash};
+use crate::restore::LOST_HANDS_WARNING;
 use crate::store::loss::Payment;
 use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord, StaffRequest, unnamed_case_id};
 

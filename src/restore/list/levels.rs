@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 
 use super::quote;
-use super::tables::OccupiedTable;
+use super::tables::LiveTable;
 use crate::engine::Tournament;
 use crate::record::Micros;
 
 const MINUTE: u64 = 60_000_000;
 
 /// Returns a note with a `SetLevel` line for each tournament whose clock is neither paused nor stopped by an outage.
-pub(super) fn describe_running_levels(tables: &[OccupiedTable], now: Micros) -> Vec<String> {
+pub(super) fn describe_running_levels(tables: &[LiveTable], now: Micros) -> Vec<String> {
     // The time of the backup is not stored, so use that of each tournament's latest deal or change to a table.
     let mut latest = BTreeMap::new();
-    for table in tables.iter().filter(|table| !table.latest.is_closed()) {
+    for table in tables.iter().filter(|table| table.is_occupied() && !table.latest.is_closed()) {
         let record = &table.latest.record;
         let Some(tournament) = record.state.settings.tournament.as_deref() else { continue };
 

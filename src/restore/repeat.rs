@@ -4,9 +4,10 @@ use std::collections::HashMap;
 
 use super::advice::advise_on_rejection;
 use super::lines::{Action, Line};
-use super::shared::DEPARTURE_PREFIX;
+use super::{LISTED_PREFIX, Output};
 use crate::client::FailedCall;
 use crate::grpc::{Call, StaffClient};
+use crate::store::loss::RestoreLock;
 use crate::text::escape_line;
 
 /// What a line is about. The lines of one subject keep their order.
@@ -17,6 +18,7 @@ enum Subject<'a> {
     Table(&'a str),
     Hand(&'a str),
     Tournament(&'a str),
+    Lease,
 }
 
 fn subject_of(line: &Line) -> Subject<'_> {
@@ -37,6 +39,10 @@ fn subject_of(line: &Line) -> Subject<'_> {
         Call::PauseTournament(request) => Subject::Table(&request.table_id),
         Call::ResumeTournament(request) => Subject::Table(&request.table_id),
         Call::CollectRake(request) => Subject::Table(&request.table_id),
+        Call::SetCardKey(request) => Subject::Table(&request.table_id),
+        Call::UpdateTable(request) => Subject::Table(&request.table_id),
+        Call::CloseTable(request) => Subject::Table(&request.table_id),
+        Call::EndLease(_) => Subject::Lease,
         Call::Settle(request) => Subject::Hand(&request.hand_id),
         Call::VoidHand(request) => Subject::Hand(&request.hand_id),
     }
@@ -46,13 +52,19 @@ fn subject_of(line: &Line) -> Subject<'_> {
 ///
 /// After a rejection, the later lines of its subject wait, so that a later block on withdrawals cannot prevent an
 /// earlier withdrawal. Payments into wallets also wait for every earlier seizure, because they may refund its chips.
-pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow::Result<usize> {
+pub(super) async fn repeat_lines(
+    client: &StaffClient,
+    lines: &[Line],
+    lock: &mut RestoreLock,
+    out: &dyn Output,
+) -> anyhow::Result<usize> {
     // The number of the line that each subject waits for.
     let mut awaited: HashMap<Subject<'_>, usize> = HashMap::new();
     let mut unbooked_seizure = None;
     let mut done = 0;
 
     for line in lines {
+        lock.check().await?;
         let subject = subject_of(line);
         if let (Action::Call(Call::Deposit(_) | Call::PayFromHouse(_)), Some(seizure)) =
             (&line.action, unbooked_seizure)
@@ -61,13 +73,13 @@ pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow
         }
 
         if let Some(number) = awaited.get(&subject) {
-            say!("line {}: {} waits for line {number}", line.number, line.name());
-        } else if let Err(failure) = apply(client, &line.action).await {
+            say!(out, "line {}: {} waits for line {number}", line.number, line.name());
+        } else if let Err(failure) = apply(client, &line.action, out).await {
             if failure.again {
                 let advice = format!("the room is still held, and it is safe to try again: line {}", line.number);
                 return Err(anyhow::Error::new(failure).context(advice));
             }
-            report_rejection(client, line, &failure).await;
+            report_rejection(client, line, &failure, out).await;
             awaited.insert(subject, line.number);
         } else {
             done += 1;
@@ -80,28 +92,33 @@ pub(super) async fn repeat_lines(client: &StaffClient, lines: &[Line]) -> anyhow
     Ok(done)
 }
 
-async fn apply(client: &StaffClient, action: &Action) -> Result<(), FailedCall> {
+async fn apply(client: &StaffClient, action: &Action, out: &dyn Output) -> Result<(), FailedCall> {
     let call = match action {
         Action::Call(call) => call,
-        Action::SetLevel(level) => return level.apply(client).await,
+        Action::SetLevel(level) => return level.apply(client, out).await,
     };
 
-    // A listed departure may already have happened, as when a repeated suspension has freed the seat.
-    let is_listed_departure = matches!(call, Call::LeaveSeat(seat) if seat.request_id.starts_with(DEPARTURE_PREFIX));
+    // A listed change may have become needless, as when a repeated suspension has freed the seat.
+    let is_needless = |reason: &str| match call {
+        Call::LeaveSeat(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == "NOT_SEATED",
+        Call::SetCardKey(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == "NOT_SEATED",
+        Call::UpdateTable(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == "TABLE_CLOSED",
+        _ => false,
+    };
     match client.send(call.clone()).await.map_err(FailedCall::from) {
-        Err(failure) if is_listed_departure && failure.reason == "NOT_SEATED" => Ok(()),
+        Err(failure) if is_needless(&failure.reason) => Ok(()),
         result => result,
     }
 }
 
-async fn report_rejection(client: &StaffClient, line: &Line, failure: &FailedCall) {
+async fn report_rejection(client: &StaffClient, line: &Line, failure: &FailedCall, out: &dyn Output) {
     let parts = [line.name(), &failure.reason, &failure.message].into_iter().filter(|part| !part.is_empty());
-    say!("line {}: {}", line.number, escape_line(&parts.collect::<Vec<_>>().join(": ")));
+    say!(out, "line {}: {}", line.number, escape_line(&parts.collect::<Vec<_>>().join(": ")));
 
     let Action::Call(call) = &line.action else { return };
     match advise_on_rejection(client, call, &failure.reason).await {
-        Ok(Some(advice)) => advice.print(line.number),
+        Ok(Some(advice)) => advice.print(out, line.number),
         Ok(None) => {}
-        Err(error) => say!("line {}: The correction is unknown: {}", line.number, escape_line(&error.message)),
+        Err(error) => say!(out, "line {}: The correction is unknown: {}", line.number, escape_line(&error.message)),
     }
 }

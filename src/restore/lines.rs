@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use serde_json::value::RawValue;
 
+use super::frame::{END, FrameLine, Origin};
 use super::level::SetLevel;
 use crate::dealer::InvalidFields;
 use crate::grpc::{Call, JsonMembers, read_json_members};
@@ -15,10 +16,21 @@ use crate::text::{describe_lookalike, encoding};
 /// Enough for more than a million requests.
 const MAX_KIB: usize = 256 * 1024;
 
+/// Several times the longest request, which is a full guest list.
+const MAX_LINE_KIB: usize = 64;
+
 const SET_LEVEL: &str = "SetLevel";
 
 /// The fields that only tell the reviewer about the original request.
 const NOTES: [&str; 2] = ["by", "time"];
+
+/// A list that is known not to be cut.
+#[derive(Default)]
+pub(crate) struct List {
+    /// What its first line says. A list that was written by hand has none, and two joined lists have two.
+    pub(super) origins: Vec<Origin>,
+    pub(super) lines: Vec<Line>,
+}
 
 pub(super) struct Line {
     /// The line's number in the file, starting at 1.
@@ -49,6 +61,10 @@ impl Line {
 enum InvalidLine {
     #[error("it is not valid JSON at column {column}. {advice}")]
     Syntax { column: usize, advice: String },
+    #[error("it is longer than {MAX_LINE_KIB} KiB, but each request needs a line of its own")]
+    TooLong,
+    #[error("it has \"list\", but is not the first or last line that `razz-dealer recover --old` has written")]
+    Frame,
     #[error("it must be one JSON object")]
     NotAnObject,
     #[error("it needs one of these as its \"call\", once: {}, {SET_LEVEL}", Call::NAMES.join(", "))]
@@ -62,7 +78,7 @@ enum InvalidLine {
 }
 
 /// Reads the whole list from a file, or for `-` from standard input.
-pub(super) fn read_list(path: &Path) -> anyhow::Result<Vec<Line>> {
+pub(crate) fn read_list(path: &Path) -> anyhow::Result<List> {
     let is_stdin = path == Path::new("-");
     let source = if is_stdin { "standard input".to_owned() } else { path.display().to_string() };
     let bytes = if is_stdin { read_stdin() } else { input::read_file_with_limit(path, MAX_KIB) };
@@ -76,13 +92,36 @@ pub(super) fn read_list(path: &Path) -> anyhow::Result<Vec<Line>> {
          input. If nothing was lost, the list must be one blank line"
     );
 
-    let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
-    lines
-        .map(|(number, line)| {
-            let action = parse_line(line).with_context(|| format!("nothing was changed: line {number} of {source}"))?;
-            Ok(Line { number, action })
-        })
-        .collect()
+    parse_list(&text, &source).context("nothing was changed")
+}
+
+fn parse_list(text: &str, source: &str) -> anyhow::Result<List> {
+    let mut list = List::default();
+    let mut ends = 0;
+    let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()).peekable();
+
+    while let Some((number, line)) = lines.next() {
+        match parse_line(line) {
+            Ok(ParsedLine::Frame(FrameLine::Begin(origin))) => list.origins.push(origin),
+            Ok(ParsedLine::Frame(FrameLine::End)) => ends += 1,
+            Ok(ParsedLine::Action(action)) => list.lines.push(Line { number, action }),
+            // A list is usually cut inside a line, and correcting that line would not help.
+            Err(InvalidLine::Syntax { .. }) if lines.peek().is_none() && ends < list.origins.len() => {}
+            Err(invalid) => return Err(invalid).with_context(|| format!("line {number} of {source}")),
+        }
+    }
+
+    ensure!(
+        ends >= list.origins.len(),
+        "{source} lacks the list's last line, so the list was cut, or `razz-dealer recover --old` could not complete \
+         it. Copy or write it again. If you have completed it by hand, add the line {END}"
+    );
+    ensure!(
+        ends == list.origins.len(),
+        "{source} lacks the list's first line, so the list was cut. Copy it again, or write it again with \
+         `razz-dealer recover --old`"
+    );
+    Ok(list)
 }
 
 fn read_stdin() -> io::Result<Vec<u8>> {
@@ -95,9 +134,27 @@ fn read_stdin() -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn parse_line(line: &str) -> Result<Action, InvalidLine> {
+#[derive(Debug, PartialEq)]
+enum ParsedLine {
+    Frame(FrameLine),
+    Action(Action),
+}
+
+fn parse_line(line: &str) -> Result<ParsedLine, InvalidLine> {
+    if line.len() > MAX_LINE_KIB * 1024 {
+        return Err(InvalidLine::TooLong);
+    }
     let object: &RawValue = serde_json::from_str(line).map_err(|error| explain_syntax(line, &error))?;
-    let mut members = read_json_members(object).ok_or(InvalidLine::NotAnObject)?;
+    let members = read_json_members(object).ok_or(InvalidLine::NotAnObject)?;
+
+    let has = |wanted: &str| members.iter().any(|(name, _)| name == wanted);
+    if has("list") && !has("call") {
+        return serde_json::from_str(line).map(ParsedLine::Frame).map_err(|_| InvalidLine::Frame);
+    }
+    parse_action(members).map(ParsedLine::Action)
+}
+
+fn parse_action(mut members: JsonMembers<'_>) -> Result<Action, InvalidLine> {
     members.retain(|(name, _)| !NOTES.contains(&name.as_str()));
 
     let calls: JsonMembers = members.extract_if(.., |(name, _)| name == "call").collect();
@@ -133,6 +190,8 @@ mod tests {
     use super::*;
     use crate::pb;
 
+    const BEGIN: &str = r#"{"list":"begin","room":null,"lastRestore":null,"logSize":0}"#;
+
     fn withdrawal(fields: &str) -> String {
         format!(r#"{{"call": "Withdraw", "playerId": "zoe", "requestId": "out", {fields}}}"#)
     }
@@ -149,7 +208,7 @@ mod tests {
         for fields in [r#""amount": 3000, "by": "bank", "time": "yesterday""#, r#""amount": "3000""#] {
             let action = parse_line(&withdrawal(fields)).expect("a valid line");
 
-            assert_eq!(action, Action::Call(Call::Withdraw(request.clone())));
+            assert_eq!(action, ParsedLine::Action(Action::Call(Call::Withdraw(request.clone().into()))));
         }
     }
 
@@ -173,12 +232,36 @@ mod tests {
             (level(r#""level": 1, "minutesLeft": 0"#), "numbers from 1"),
             (level(r#""level": 1, "minutesLeft": 1, "level": 2"#), "each once"),
             (level(r#""level": 1, "minutes": 10"#), "takes only"),
+            (r#"{"list": "ending"}"#.to_owned(), "not the first or last line"),
+            (withdrawal(&format!(r#""amount": {}"#, "1".repeat(MAX_LINE_KIB * 1024))), "longer than 64 KiB"),
         ];
 
         for (line, cause) in cases {
             let error = parse_line(&line).expect_err("an invalid line").to_string();
 
             assert!(error.contains(cause), "{line}: {error}");
+        }
+    }
+
+    #[test]
+    fn list_that_is_cut_at_any_byte_is_refused() {
+        let request = withdrawal(r#""amount": 3"#);
+        let whole = format!("{BEGIN}\n{request}\n{request}\n{END}");
+
+        for length in 1..whole.len() {
+            assert!(parse_list(&whole[..length], "a file").is_err(), "{length}");
+            assert!(parse_list(&whole[length..], "a file").is_err(), "{length}");
+        }
+    }
+
+    #[test]
+    fn first_and_last_line_may_be_anywhere_or_both_absent() {
+        let request = withdrawal(r#""amount": 3"#);
+        let lists: [&[&str]; 4] =
+            [&[&request], &[&request, BEGIN, END], &[BEGIN, END, &request], &[BEGIN, END, BEGIN, &request, END]];
+
+        for lines in lists {
+            assert_eq!(parse_list(&lines.join("\n"), "a file").expect("a whole list").lines.len(), 1, "{lines:?}");
         }
     }
 }
