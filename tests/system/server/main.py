@@ -181,7 +181,7 @@ def check_that_nothing_was_held(room: Room) -> None:
 
 def restore(room: Room) -> None:
     guest = room.guest
-    stop, name, load, hold, list_lost, repeat, start, resume_play = blocks("restore", "The steps")
+    stop, name, load, hold, list_lost, repeat, start, resume_play, *_ = blocks("restore")
     room.pay("Deposit", "before-the-backup")
     room.as_dealer(blocks("backup", "Postgres")[0], blocks("suspend")[0].splitlines()[0])
     saved = "ls /var/lib/razz-log-watcher/*.checkpoint | tail -n 1"
