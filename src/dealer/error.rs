@@ -112,6 +112,8 @@ pub enum DealerError {
         why: String,
         /// The month, if the deck may be in a partition that is missing.
         missing_month: Option<String>,
+        /// Whether this dealer lacks the deck's key, and another dealer may have it.
+        may_retry_elsewhere: bool,
     },
     /// The table's records were written by a newer version.
     #[error("the records of this table have format {0}, which this version is too old to read")]

@@ -128,8 +128,11 @@ impl HandSource {
             (Location::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
                 anyhow!("database {url}: hidden cards cannot be read without the deck key: add --key-file")
             }
-            (Location::Database { url, .. }, "DECK_UNREADABLE") => anyhow!(status)
-                .context(format!("database {url}: reading hidden cards requires this database's key in --key-file")),
+            // Drop the status, which may advise a retry at another dealer.
+            (Location::Database { url, .. }, "DECK_UNREADABLE") => anyhow!(
+                "database {url}: reading hidden cards requires this database's key in --key-file: {}",
+                status.message()
+            ),
             // Drop the status, whose code would make the exit code advise a retry.
             (Location::Database { url, .. }, _) if status.metadata().contains_key(grpc::NEEDS_OPERATOR) => {
                 anyhow!("database {url}: {}", status.message())

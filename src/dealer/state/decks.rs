@@ -6,11 +6,14 @@ use super::State;
 use super::table::{BorrowedHand, CachedTable};
 use crate::dealer::error::DealerError;
 use crate::engine::{Deck, DeckOrigin, RecordedDeck};
-use crate::fairness::{self, CommittedDeck, DeckSecret, HandRef, SaltsKey, Seed};
+use crate::fairness::{self, CommittedDeck, DeckSecret, HandRef, SaltsKey, SealError, Seed};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 use crate::store::{SealedDeck, StoreError, months};
 use crate::world::{NoEntropy, World};
+
+/// For how long after a hand's end a call that lacks its key is still retried, in microseconds.
+const MISSING_KEY_RETRY_PERIOD: i64 = 60 * 60 * 1_000_000;
 
 /// A function that returns the deck for a table and hand number, or `None` if the script has no deck for that hand.
 pub type ScriptedDecks = Arc<dyn Fn(TableId, u64) -> Option<Deck> + Send + Sync>;
@@ -101,14 +104,19 @@ impl State {
             return Err(match months::require_partition_for_hand(&*self.store, id).await {
                 Err(StoreError::MissingMonth(month)) => {
                     let why = StoreError::describe_missing_month(&month);
-                    DealerError::DeckUnreadable { hand: number, why, missing_month: Some(month) }
+                    DealerError::DeckUnreadable {
+                        hand: number,
+                        why,
+                        missing_month: Some(month),
+                        may_retry_elsewhere: false,
+                    }
                 }
                 _ => deck_unreadable_error(number, "it is not in the database"),
             });
         };
 
         let secret = self.keys.open(id.0, number, &stored.sealed);
-        let secret = secret.map_err(|why| deck_unreadable_error(number, &why.to_string()))?;
+        let secret = secret.map_err(|why| self.explain_seal_error(hand, why))?;
         let deck = CommittedDeck::new(HandRef(id.0), secret.dealt());
 
         if deck.root().0 != hand.opening().bond.root {
@@ -120,8 +128,26 @@ impl State {
         }
         Ok((secret, deck))
     }
+
+    /// Builds the error for a deck that this dealer's keys do not open.
+    ///
+    /// A dealer cannot tell a key that it has missed in a rotation from one that is lost. Play must go on in the first
+    /// case, so calls about current hands are retried. In the second, the error for older hands must be final.
+    fn explain_seal_error(&self, hand: BorrowedHand<'_>, error: SealError) -> DealerError {
+        let SealError::WrongKey { .. } = error else { return deck_unreadable_error(hand.number(), &error.to_string()) };
+
+        let is_recent = |end: Micros| self.now().0.saturating_sub(end.0) < MISSING_KEY_RETRY_PERIOD;
+        let is_current = hand.latest_of.is_some() || hand.ended_at().is_none_or(is_recent);
+        let remedy = if hand.is_open() { ". If that key is lost, void the hand" } else { "" };
+        DealerError::DeckUnreadable {
+            hand: hand.number(),
+            why: format!("{error}{remedy}"),
+            missing_month: None,
+            may_retry_elsewhere: is_current && self.store.is_shared(),
+        }
+    }
 }
 
 fn deck_unreadable_error(hand: u64, why: &str) -> DealerError {
-    DealerError::DeckUnreadable { hand, why: why.to_owned(), missing_month: None }
+    DealerError::DeckUnreadable { hand, why: why.to_owned(), missing_month: None, may_retry_elsewhere: false }
 }

@@ -117,8 +117,9 @@ fn dealer_error_parts(error: &DealerError) -> StatusParts {
             failure.with_metadata("committed", &true)
         }
         DealerError::NoEntropy => StatusParts::new(Code::Unavailable, ErrorReason::RandomnessUnavailable),
-        DealerError::DeckUnreadable { missing_month, .. } => {
-            let parts = StatusParts::new(Code::DataLoss, ErrorReason::DeckUnreadable);
+        DealerError::DeckUnreadable { missing_month, may_retry_elsewhere, .. } => {
+            let code = if *may_retry_elsewhere { Code::Unavailable } else { Code::DataLoss };
+            let parts = StatusParts::new(code, ErrorReason::DeckUnreadable);
             if let Some(month) = missing_month { parts.with_metadata("missingMonth", month) } else { parts }
         }
         DealerError::FormatTooNew(format) => record_too_new((*format).into()),

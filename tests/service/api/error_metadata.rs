@@ -10,11 +10,13 @@ use tonic::Status;
 fn rare_errors_have_machine_readable_metadata() {
     let detached = || DealerError::from(StoreError::MissingMonth("2027-01".to_owned()));
     let missing_month = Some("2027-01".to_owned());
+    let unreadable =
+        DealerError::DeckUnreadable { hand: 1, why: String::new(), missing_month, may_retry_elsewhere: false };
     let crowded = |crowd| DealerError::Crowded { crowd, limit: 1 };
     // Each case has an error, a metadata key and its expected value.
     let cases = [
         (detached(), "missingMonth", Some("2027-01")),
-        (DealerError::DeckUnreadable { hand: 1, why: String::new(), missing_month }, "missingMonth", Some("2027-01")),
+        (unreadable, "missingMonth", Some("2027-01")),
         (DealerError::Corrupt("a wrong hash".to_owned()), "missingMonth", None),
         (DealerError::Busy.after_commit(), "committed", Some("true")),
         (detached().after_commit(), "committed", Some("true")),

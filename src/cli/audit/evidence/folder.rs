@@ -121,7 +121,9 @@ async fn write_files(
         let response = response.context("the request timed out").flatten();
         let is_unavailable =
             response.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
-        unavailable_in_a_row = if is_unavailable { unavailable_in_a_row + 1 } else { 0 };
+        // A dealer that lacks one hand's key can still answer for other hands.
+        let lacks_key = response.as_ref().is_err_and(|error| error_reason(error) == "DECK_UNREADABLE");
+        unavailable_in_a_row = if is_unavailable && !lacks_key { unavailable_in_a_row + 1 } else { 0 };
 
         match response {
             Ok(response) => {
