@@ -5,6 +5,7 @@
 //! file, open hands cannot continue.
 
 pub(crate) mod log;
+pub(crate) mod rotation;
 
 use std::fs::File;
 use std::io::{ErrorKind, Read, Write};

@@ -1,13 +1,13 @@
 //! Loads the keys with which a command encrypts and decrypts decks.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use zeroize::Zeroizing;
 
 use crate::config::{DatabaseUrl, KeysConfig};
 use crate::fairness::SealingKeys;
-use crate::keyfile;
+use crate::keyfile::{self, rotation};
 use crate::os::shell_quote_if_needed;
 use crate::store::Store;
 use crate::world::World;
@@ -59,6 +59,18 @@ pub(in crate::cli) fn available_keys(url: &DatabaseUrl, config: &KeysConfig) -> 
     Ok(url.key_path().map(|path| keyfile::load(&path)).transpose()?.flatten())
 }
 
+/// Puts the first key that no rotation has replaced in front, so that it encrypts. The database cannot enforce this,
+/// because an older backup does not know that a key was retired. Fails if all keys were replaced.
+pub(in crate::cli) fn select_encrypting_key(keys: &SealingKeys, key_files: &[PathBuf]) -> anyhow::Result<SealingKeys> {
+    let all: Vec<_> = keys.keys().cloned().collect();
+    let current = rotation::without_replaced_keys(&all, key_files)?.into_iter().next().context(
+        "a rotation has replaced all of these deck keys, so none of them may encrypt. Add the current key file with \
+         --key-file, or a new one from `razz-dealer keys new` if it is lost. If a file whose name ends in .old is only \
+         your own copy of the current one, rename it",
+    )?;
+    Ok(SealingKeys::new(current, all))
+}
+
 /// Loads the keys from a file, and fails if the file does not exist.
 fn load_key_file(path: &Path) -> anyhow::Result<SealingKeys> {
     keyfile::load(path)?.with_context(|| {
@@ -81,7 +93,7 @@ pub(in crate::cli) async fn load_or_create_keys(
     world: &World,
 ) -> anyhow::Result<SealingKeys> {
     if let Some(keys) = keyfile::load(path)? {
-        return Ok(keys);
+        return select_encrypting_key(&keys, &[path.to_owned()]);
     }
 
     let decks = store.decks(None, 1).await.context("cannot check whether the database has decks")?;

@@ -9,8 +9,13 @@ use super::verifier_keys;
 use crate::cli::files;
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::{Signer, Verifier, saved};
-use crate::keyfile;
+use crate::keyfile::{self, rotation};
 use crate::os::input;
+
+/// The error message for key files without a key that may sign.
+pub(in crate::cli) const ALL_KEYS_REPLACED: &str = "a rotation has replaced all of these log keys, so none of them may \
+    sign. Add the current key file with --tlog-key-file. If a file whose name ends in .old is only your own copy of \
+    the current one, rename it";
 
 /// Loads the keys from `--tlog-key-file`. The result is empty if the option is not set.
 pub(in crate::cli) fn load_configured_keys(config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
@@ -27,6 +32,20 @@ pub(in crate::cli) fn load_default_keys(url: &DatabaseUrl) -> anyhow::Result<Vec
 pub(in crate::cli) fn load_keys(url: &DatabaseUrl, config: &LogKeysConfig) -> anyhow::Result<Vec<Signer>> {
     let configured = load_configured_keys(config)?;
     if configured.is_empty() { load_default_keys(url) } else { Ok(configured) }
+}
+
+/// Returns the files that [`load_keys`] may read.
+pub(in crate::cli) fn list_key_files(url: Option<&DatabaseUrl>, config: &LogKeysConfig) -> Vec<PathBuf> {
+    let default = url.and_then(DefaultKeyFiles::for_database).map(|default| default.secret);
+    config.files().map(Path::to_owned).chain(default).collect()
+}
+
+/// Returns those of `keys` that may sign, and whose verifier keys may be published. A key that a rotation has replaced
+/// may have been stolen, so it only verifies an older backup. Fails if there are only such keys.
+pub(in crate::cli) fn select_signing_keys(keys: &[Signer], key_files: &[PathBuf]) -> anyhow::Result<Vec<Signer>> {
+    let signing = rotation::without_replaced_keys(keys, key_files)?;
+    ensure!(keys.is_empty() || !signing.is_empty(), ALL_KEYS_REPLACED);
+    Ok(signing)
 }
 
 /// Adds `keys` to the `.pub` file beside a key file, unless they are in it. Returns the path of that file.

@@ -147,7 +147,7 @@ fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<Config
         }
     }
 
-    let keys = errors.record_machine_error(deck_keys::configured_keys(&config.keys));
+    let keys = errors.record_machine_error(load_deck_keys(config));
     let uses_default_key = matches!(keys, Some(None));
     if uses_default_key && matches!(database, Some(DatabaseUrl::Postgres(_))) {
         // Do not create a key automatically, because dealers that share the database would each create their own.
@@ -158,7 +158,7 @@ fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<Config
         errors.record_machine_error(keyfile::load(&path));
     }
 
-    let log_keys = errors.record_machine_error(log_keys::load_configured_keys(&config.log_keys)).unwrap_or_default();
+    let log_keys = errors.record_machine_error(load_log_keys(config, database.as_ref())).unwrap_or_default();
     let old = config.old_verifier_key.iter().filter(|value| !value.trim().is_empty());
     let old_verifier_keys =
         errors.record_machine_error(verifier_keys::load("--old-verifier-key", old)).unwrap_or_default();
@@ -197,6 +197,18 @@ fn run_config_checks(config: &ServeConfig) -> Result<ValidatedConfig, Vec<Config
         }
         _ => Err(errors.0),
     }
+}
+
+/// Returns the configured deck keys, with one in front that may encrypt.
+fn load_deck_keys(config: &ServeConfig) -> anyhow::Result<Option<SealingKeys>> {
+    let keys = deck_keys::configured_keys(&config.keys)?;
+    keys.map(|keys| deck_keys::select_encrypting_key(&keys, &config.keys.key_file)).transpose()
+}
+
+/// Returns the configured log keys that may sign.
+fn load_log_keys(config: &ServeConfig, database: Option<&DatabaseUrl>) -> anyhow::Result<Vec<Signer>> {
+    let keys = log_keys::load_configured_keys(&config.log_keys)?;
+    log_keys::select_signing_keys(&keys, &log_keys::list_key_files(database, &config.log_keys))
 }
 
 /// Runs the checks of `serve` that apply to the options of `sandbox`. These checks read no environment variables.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 
 use crate::cli::args::log_history::LogHistory;
-use crate::cli::args::log_keys::DefaultKeyFiles;
+use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::args::verifier_keys;
 use crate::cli::output::format_error_chain;
 use crate::config::DatabaseUrl;
@@ -51,7 +51,8 @@ pub(super) async fn prepare_keys(
     Ok(LogKeys { house_keys: trusted_verifier_keys(url, &signers, old), signers })
 }
 
-/// Returns the configured keys, or else the keys next to an SQLite database.
+/// Returns the configured keys, or else the keys next to an SQLite database. Neither includes a key that a rotation has
+/// replaced, so such a key is trusted only while the operator publishes its verifier key.
 async fn prepare_roots(
     url: &DatabaseUrl,
     mut keys: Vec<Signer>,
@@ -95,7 +96,8 @@ async fn set_up_default_key(
     store: &Arc<dyn Store>,
     world: &World,
 ) -> anyhow::Result<Vec<Signer>> {
-    let mut keys = default.load().context("cannot load the log key (restore the key file, then restart)")?;
+    let keys = default.load().context("cannot load the log key (restore the key file, then restart)")?;
+    let mut keys = log_keys::select_signing_keys(&keys, std::slice::from_ref(&default.secret))?;
     if keys.is_empty() {
         keys.push(create_default_key(default, store, world).await?);
     }

@@ -1,7 +1,7 @@
 //! Changes a key file during a rotation.
 //!
-//! A key is first copied to the file `FILE.old`, and only later dropped from the key file. So an interruption loses no
-//! key, and the two files show which keys are being replaced.
+//! The start of a rotation is recorded before the key file changes, and its end afterwards. A key is copied to
+//! `FILE.old` before it is dropped from the key file. So an interruption loses no key, and the next run continues.
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
@@ -10,42 +10,8 @@ use anyhow::{Context, bail, ensure};
 use zeroize::Zeroizing;
 
 use crate::cli::files;
-use crate::evidence::Signer;
-use crate::fairness::SealingKey;
-use crate::{keyfile, os};
-
-/// A kind of key that is stored in a key file.
-pub(super) trait Key: Clone {
-    /// Returns the keys in a file, or none if it does not exist.
-    fn load(path: &Path) -> anyhow::Result<Vec<Self>>;
-
-    /// Returns the key's line, without a line feed.
-    fn to_line(&self) -> Zeroizing<String>;
-
-    fn is_among(&self, keys: &[Self]) -> bool {
-        keys.iter().any(|key| key.to_line() == self.to_line())
-    }
-}
-
-impl Key for SealingKey {
-    fn load(path: &Path) -> anyhow::Result<Vec<SealingKey>> {
-        Ok(keyfile::load(path)?.map_or_default(|keys| keys.keys().cloned().collect()))
-    }
-
-    fn to_line(&self) -> Zeroizing<String> {
-        keyfile::format_key(self)
-    }
-}
-
-impl Key for Signer {
-    fn load(path: &Path) -> anyhow::Result<Vec<Signer>> {
-        Ok(keyfile::log::load(path)?.unwrap_or_default())
-    }
-
-    fn to_line(&self) -> Zeroizing<String> {
-        self.to_secret_text()
-    }
-}
+use crate::keyfile::rotation::{self, Key, RotationRecord};
+use crate::os;
 
 /// A key file, locked against other rotations.
 pub(super) struct KeyFile<K> {
@@ -57,6 +23,7 @@ pub(super) struct KeyFile<K> {
     real_path: PathBuf,
     keys: Vec<K>,
     old_keys: Vec<K>,
+    record: RotationRecord,
     _lock: File,
 }
 
@@ -83,9 +50,10 @@ impl<K: Key> KeyFile<K> {
 
         let keys = K::load(&path)?;
         ensure!(!keys.is_empty(), "key file {} does not exist", path.display());
-        let old_path = if path.is_symlink() { &real_path } else { &path }.with_added_extension("old");
+        let old_path = rotation::old_keys_path(&path);
         let old_keys = K::load(&old_path)?;
-        Ok(KeyFile { path, old_path, real_path, keys, old_keys, _lock: lock })
+        let record = RotationRecord::load(&path)?;
+        Ok(KeyFile { path, old_path, real_path, keys, old_keys, record, _lock: lock })
     }
 
     /// Returns the file's keys. There is at least one.
@@ -93,50 +61,80 @@ impl<K: Key> KeyFile<K> {
         &self.keys
     }
 
-    /// Whether a rotation has begun to replace this key.
-    pub fn is_old(&self, key: &K) -> bool {
-        key.is_among(&self.old_keys)
+    /// Returns the key that an unfinished rotation introduces. There is none if the run that recorded the key was
+    /// killed before it had added it.
+    pub fn new_key(&self) -> Option<&K> {
+        self.keys.iter().find(|key| self.record.new == Some(key.label()) && !self.is_replaced(key))
     }
 
-    /// Adds a key after the others.
-    pub fn append(&mut self, key: K) -> anyhow::Result<()> {
-        self.replace([self.keys(), &[key]].concat())
+    /// Whether this key must never sign or encrypt again.
+    pub fn is_replaced(&self, key: &K) -> bool {
+        self.is_recorded_as_replaced(key) || key.is_among(&self.old_keys)
     }
 
-    /// Makes `key` the first key, and marks all others as old.
+    /// Whether the record has this key as replaced. Unlike `FILE.old`, it also shows whether that rotation has ended.
+    pub fn is_recorded_as_replaced(&self, key: &K) -> bool {
+        self.record.replaced.contains(&key.label())
+    }
+
+    /// Records that a rotation to `key` has begun, and adds it after the other keys unless the file has it.
+    pub fn begin_rotation(&mut self, key: &K) -> anyhow::Result<()> {
+        self.record.new = Some(key.label());
+        self.write_record()?;
+
+        if key.is_among(&self.keys) {
+            return Ok(());
+        }
+        self.replace([self.keys(), std::slice::from_ref(key)].concat())
+    }
+
+    /// Makes `key` the first key, and marks all others as replaced.
     pub fn put_first(&mut self, key: &K) -> anyhow::Result<()> {
-        let others = self.save_others_as_old(key)?;
+        let others = self.mark_others_as_replaced(key)?;
         self.replace(std::iter::once(key.clone()).chain(others).collect())
     }
 
-    /// Moves all keys except `key` to the file with the old keys.
+    /// Moves all keys except `key` to the file with the old keys. This ends the rotation, if one has begun.
     pub fn keep_only(&mut self, key: &K) -> anyhow::Result<()> {
-        self.save_others_as_old(key)?;
-        self.replace(vec![key.clone()])
+        self.mark_others_as_replaced(key)?;
+        self.replace(vec![key.clone()])?;
+
+        self.record.new = None;
+        self.write_record()
     }
 
-    fn save_others_as_old(&mut self, kept: &K) -> anyhow::Result<Vec<K>> {
+    fn mark_others_as_replaced(&mut self, kept: &K) -> anyhow::Result<Vec<K>> {
         let mut others = self.keys.clone();
         others.retain(|key| !key.is_among(std::slice::from_ref(kept)));
 
-        let unsaved: Vec<K> = others.iter().filter(|key| !self.is_old(key)).cloned().collect();
+        let unsaved: Vec<K> = others.iter().filter(|key| !key.is_among(&self.old_keys)).cloned().collect();
         if !unsaved.is_empty() {
             self.old_keys.extend(unsaved);
-            self.write(&self.old_path, &self.old_keys)?;
+            self.write_keys(&self.old_path, &self.old_keys)?;
         }
+
+        self.record.replaced.extend(self.old_keys.iter().map(K::label));
+        self.write_record()?;
         Ok(others)
     }
 
     fn replace(&mut self, keys: Vec<K>) -> anyhow::Result<()> {
         self.keys = keys;
-        self.write(&self.real_path, &self.keys)
+        self.write_keys(&self.real_path, &self.keys)
     }
 
-    fn write(&self, path: &Path, keys: &[K]) -> anyhow::Result<()> {
+    fn write_keys(&self, path: &Path, keys: &[K]) -> anyhow::Result<()> {
         let lines: Vec<_> = keys.iter().map(K::to_line).collect();
         let parts: Vec<&str> = lines.iter().flat_map(|line| [line.as_str(), "\n"]).collect();
         let text = Zeroizing::new(parts.concat());
         files::replace_secret(path, &self.real_path, text.as_bytes())
             .with_context(|| format!("key file {} cannot be written", path.display()))
+    }
+
+    /// Writes the record with the key file's owner and permissions, because each dealer that reads one reads the other.
+    fn write_record(&self) -> anyhow::Result<()> {
+        let path = rotation::record_path(&self.path);
+        files::replace_secret(&path, &self.real_path, self.record.to_text().as_bytes())
+            .with_context(|| format!("file {} cannot be written", path.display()))
     }
 }

@@ -105,6 +105,18 @@ impl DeckKeysArgs {
     fn load_deck_keys(&self) -> anyhow::Result<Option<SealingKeys>> {
         deck_keys::available_keys(&DatabaseUrl::parse(&self.database)?, &self.keys)
     }
+
+    /// Puts the key in front with which a dealer would encrypt.
+    fn select_encrypting_key(&self, keys: &SealingKeys) -> anyhow::Result<SealingKeys> {
+        let default = DatabaseUrl::parse(&self.database)?.key_path();
+        let files: Vec<PathBuf> = self.keys.key_file.iter().cloned().chain(default).collect();
+        deck_keys::select_encrypting_key(keys, &files)
+    }
+
+    /// Returns the ID of the key with which a dealer would encrypt, if there is one.
+    fn find_current_key(&self, keys: Option<&SealingKeys>) -> Option<KeyId> {
+        Some(self.select_encrypting_key(keys?).ok()?.current().id())
+    }
 }
 
 /// Runs the command and returns the exit code.
@@ -122,18 +134,20 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
         }
         Keys::List { place, json } => {
             let keys = place.load_deck_keys()?;
-            place.with_store(Mode::Read, async |store| list_keys(store, keys.as_ref(), *json).await).await
+            let current = place.find_current_key(keys.as_ref());
+            place.with_store(Mode::Read, async |store| list_keys(store, keys.as_ref(), current, *json).await).await
         }
         Keys::Rewrap { place } => {
             let keys =
                 place.load_deck_keys()?.context("there is no key to encrypt with; specify one with --key-file")?;
+            let keys = place.select_encrypting_key(&keys)?;
             place.with_store(Mode::Write, async |store| rewrap_decks(store, &keys).await).await
         }
         Keys::Retire { place, key_id } => {
             // Do not echo the argument in the error, because the user may have pasted a secret key instead of an ID.
             let id = parse_key_id(key_id).context("the key ID is invalid; expected 32 hexadecimal digits")?;
             // The keys are used only to improve the advice on failure, so ignore any error in loading them.
-            let is_current = place.load_deck_keys().ok().flatten().is_some_and(|keys| keys.current().id() == id);
+            let is_current = place.find_current_key(place.load_deck_keys().ok().flatten().as_ref()) == Some(id);
             place.with_store(Mode::Write, async |store| retire_key(store, id, is_current).await).await
         }
         Keys::Rotate(Rotate::Deck(args)) => Box::pin(rotate_deck::run(args)).await,
@@ -189,7 +203,12 @@ impl DeckCounts {
     }
 }
 
-async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool) -> anyhow::Result<u8> {
+async fn list_keys(
+    store: &dyn Store,
+    keys: Option<&SealingKeys>,
+    current: Option<KeyId>,
+    as_json: bool,
+) -> anyhow::Result<u8> {
     let DeckCounts { by_key: mut counts, replaced_keys, .. } = DeckCounts::read(store).await?;
 
     // Also list the keys that have no deck.
@@ -203,7 +222,7 @@ async fn list_keys(store: &dyn Store, keys: Option<&SealingKeys>, as_json: bool)
         let id = hex::encode(&key);
         let is_available = available.contains(&key);
         let is_retired = replaced_keys.get(&key) == Some(&true);
-        let is_current = available.first() == Some(&key);
+        let is_current = current.is_some_and(|current| key == current.0);
         let can_be_retired = replaced_keys.contains_key(&key) && !is_retired && decks == 0 && !is_current;
 
         if as_json {

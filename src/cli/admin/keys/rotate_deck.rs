@@ -28,7 +28,8 @@ With Postgres, dealers keep running, and each run takes the next of three steps:
 encrypt, and it re-encrypts the stored decks and retires the old key. The last step needs the schema owner's login.
 After each step, copy the key file to every dealer and restart them.
 
-Replaced keys are kept in FILE.old, because older backups need them. It is safe to interrupt and rerun this command.
+Replaced keys are kept in FILE.old, because older backups need them. FILE.rotation records which key is new, and which
+keys must never encrypt again. It is safe to interrupt and rerun this command.
 
 Exit codes: 0 a step was taken, 1 the previous step has not taken effect, 2 wrong usage, 3 the database is
 unavailable.")]
@@ -48,6 +49,9 @@ enum Stage {
     Added(SealingKey),
     /// The first key is the new one, and the others are to be retired.
     Switched,
+    /// The file has earlier keys after the first one, and no record says why. They may be left from a rotation that
+    /// was begun without a record, or have been appended for a restore.
+    Unknown,
 }
 
 pub(super) async fn run(args: &RotateDeckArgs) -> anyhow::Result<u8> {
@@ -80,21 +84,35 @@ fn ensure_file_fits_database(file: &DeckKeyFile, decks: &DeckCounts) -> anyhow::
 }
 
 fn find_stage(file: &DeckKeyFile, decks: &DeckCounts) -> Stage {
-    let is_new = |key: &&SealingKey| !file.is_old(key) && !decks.by_key.contains_key(&key.id().0[..]);
-    let others = &file.keys()[1..];
-    match others.iter().rfind(is_new) {
+    let first = &file.keys()[0];
+    match file.new_key() {
+        Some(new) if new.id() == first.id() => return Stage::Switched,
+        Some(new) => return Stage::Added(new.clone()),
+        None if file.is_replaced(first) => return Stage::NotStarted,
+        None => {}
+    }
+
+    // Keys that the record does not explain were added by hand, or by a version that kept no record.
+    let unexplained: Vec<_> = file.keys()[1..].iter().filter(|key| !file.is_recorded_as_replaced(key)).collect();
+    let is_unused = |key: &SealingKey| !file.is_replaced(key) && !decks.by_key.contains_key(&key.id().0[..]);
+    match unexplained.iter().copied().rfind(|key| is_unused(key)) {
         Some(key) => Stage::Added(key.clone()),
-        None if others.is_empty() => Stage::NotStarted,
-        None => Stage::Switched,
+        None if unexplained.is_empty() => Stage::NotStarted,
+        None => Stage::Unknown,
     }
 }
 
 /// Takes all remaining steps. No dealer runs, because this process has locked the SQLite file.
 async fn rotate_at_once(store: &dyn Store, file: &mut DeckKeyFile, stage: Stage) -> anyhow::Result<u8> {
-    match stage {
-        Stage::NotStarted => file.put_first(&keyfile::generate(&World::system())?)?,
-        Stage::Added(key) => file.put_first(&key)?,
-        Stage::Switched => {}
+    let new = match stage {
+        Stage::Switched => None,
+        Stage::Added(key) if file.new_key().is_some() => Some(key),
+        // Without a record, only a fresh key is known to be new, and it takes no more work than another.
+        Stage::NotStarted | Stage::Added(_) | Stage::Unknown => Some(keyfile::generate(&World::system())?),
+    };
+    if let Some(new) = new {
+        file.begin_rotation(&new)?;
+        file.put_first(&new)?;
     }
     finish_rotation(store, file, "Back it up now, and start the dealer.").await
 }
@@ -119,11 +137,11 @@ async fn take_next_step(
 
     match stage {
         Stage::NotStarted if are_dealers_restarted => {
-            Ok(refuse(&format!("{path} has only key {first}. To begin a new rotation, omit --restarted.")))
+            Ok(refuse(&format!("{path} has no new key. To begin a new rotation, omit --restarted.")))
         }
         Stage::NotStarted => {
             let key = keyfile::generate(&World::system())?;
-            file.append(key.clone())?;
+            file.begin_rotation(&key)?;
             say!("Step 1 of 3 is done: the new key {} can decrypt decks.\n{after_step_1}", key.id());
             Ok(CLEAN)
         }
@@ -131,15 +149,17 @@ async fn take_next_step(
             Ok(refuse(&format!("step 1 of 3 has already added key {}. {after_step_1}", key.id())))
         }
         Stage::Added(key) => {
+            // Step 1 may have left no record.
+            file.begin_rotation(&key)?;
             file.put_first(&key)?;
             say!("Step 2 of 3 is done: key {} encrypts new decks.\n{after_step_2}", key.id());
             Ok(CLEAN)
         }
-        Stage::Switched if decks.newest_key != Some(first.to_vec()) => Ok(refuse(&format!(
-            "step 2 of 3 has put key {first} first, but the newest deck does not use it. {after_step_2} If no hand \
-             will be dealt, run `razz-dealer keys rewrap` after the restart."
+        Stage::Switched | Stage::Unknown if decks.newest_key != Some(first.to_vec()) => Ok(refuse(&format!(
+            "key {first} is first, as after step 2 of 3, but the newest deck does not use it. {after_step_2} If no \
+             hand will be dealt, run `razz-dealer keys rewrap` after the restart."
         ))),
-        Stage::Switched => {
+        Stage::Switched | Stage::Unknown => {
             let finished = finish_rotation(store, file, "Copy it to every dealer, and restart them.").await;
             finished.context("step 3 of 3, which needs the schema owner's login in --database, has failed")
         }
@@ -172,8 +192,16 @@ async fn finish_rotation(store: &dyn Store, file: &mut DeckKeyFile, advice: &str
         }
     }
 
+    let is_recorded = file.new_key().is_some();
     file.keep_only(&new)?;
-    say!("The rotation is complete: {} has only the new key {}. {advice}", file.path.display(), new.id());
+
+    let (path, id) = (file.path.display(), new.id());
+    if is_recorded {
+        say!("The rotation is complete: {path} has only the new key {id}. {advice}");
+    } else {
+        say!("The earlier keys are retired: {path} has only key {id}. {advice}");
+        say!("If you began a rotation to that key, it has now ended. To replace that key, run this command again.");
+    }
     say!("Keep {} as long as you keep older backups, which need its keys.", file.old_path.display());
     Ok(CLEAN)
 }

@@ -2,13 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::ensure;
-
 use crate::cli::args::log_keys::{self, DefaultKeyFiles};
 use crate::cli::output::{format_error_chain, warn};
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::Signer;
-use crate::keyfile;
 use crate::restore::resume::LogKeys;
 
 /// The keys in the log's key files, and where their verifier keys are published.
@@ -26,17 +23,7 @@ impl LogKeyFiles {
         let configured: Vec<PathBuf> = config.files().map(Path::to_owned).collect();
         let default = DefaultKeyFiles::for_database(url);
 
-        let mut current = roots.clone();
-        for file in configured.iter().chain(default.as_ref().map(|default| &default.secret)) {
-            let is_old_file = file.extension().is_some_and(|extension| extension == "old");
-            let old_file = if is_old_file { file.clone() } else { file.with_added_extension("old") };
-            let replaced = keyfile::log::load(&old_file)?.unwrap_or_default();
-            current.retain(|key| replaced.iter().all(|old| old.verifier() != key.verifier()));
-        }
-        ensure!(
-            roots.is_empty() || !current.is_empty(),
-            "a rotation has replaced all of these log keys. Append them to the dealers' key file, and name that file"
-        );
+        let current = log_keys::select_signing_keys(&roots, &log_keys::list_key_files(Some(url), config))?;
         Ok(LogKeyFiles { roots, current, configured, default })
     }
 }

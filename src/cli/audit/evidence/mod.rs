@@ -29,6 +29,7 @@ use crate::config::{DatabaseUrl, LogKeysConfig, WitnessConfig};
 use crate::dealer::DealerError;
 use crate::engine::{Currency, PlayerId};
 use crate::evidence::Signer;
+use crate::keyfile::rotation;
 use crate::ledger::TableId;
 use crate::os::shell_quote_if_needed;
 use crate::pb;
@@ -116,7 +117,8 @@ pub(in crate::cli) struct EvidenceArgs {
 impl EvidenceArgs {
     /// Returns the keys with which `serve` would sign this database's log.
     fn log_keys(&self, url: &DatabaseUrl) -> anyhow::Result<Vec<Signer>> {
-        log_keys::load_keys(url, &self.log_keys)
+        let keys = log_keys::load_keys(url, &self.log_keys)?;
+        rotation::without_replaced_keys(&keys, &log_keys::list_key_files(Some(url), &self.log_keys))
     }
 }
 

@@ -51,6 +51,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         !roots.is_empty(),
         "there is no key to sign with: create one with `razz-dealer tlog new-key`, and add --tlog-key-file"
     );
+    let signing = log_keys::select_signing_keys(&roots, &log_keys::list_key_files(Some(&url), &args.keys))?;
 
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
     // This command does not know the deck keys, so assume that some are configured.
@@ -61,7 +62,7 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
         warn(&format!("warning: {url} did not exist, so an empty database was created"));
     }
 
-    let outcome = start_if_allowed(args, &url, &store, &roots).await;
+    let outcome = start_if_allowed(args, &url, &store, &roots, &signing).await;
     store.close().await;
 
     match outcome {
@@ -88,11 +89,13 @@ enum Outcome {
     Skipped,
 }
 
+/// Signs only with `signing`. The other `roots` were replaced by a rotation, and may have signed an older backup.
 async fn start_if_allowed(
     args: &StartArgs,
     url: &DatabaseUrl,
     store: &Arc<dyn Store>,
     roots: &[Signer],
+    signing: &[Signer],
 ) -> Result<Outcome, LogError> {
     let history = LogHistory::read(&**store).await?;
     let witness = WitnessOptions { url, keys: &NO_DECK_KEYS, log_keys: &args.keys, witness: &args.witness };
@@ -109,14 +112,14 @@ async fn start_if_allowed(
     }
 
     let keys = match &hold {
-        None => history.current_keys(roots),
+        None => history.current_keys(signing),
         Some(hold) if history.is_signed_by(roots) && !args.repair => {
             say!("{url}: this key has signed the stored checkpoint, so nothing was changed.");
             warn(&hold.to_string());
             return Ok(Outcome::Skipped);
         }
         // Any earlier name may have signed entries that this database has lost, even if no checkpoint shows that.
-        Some(_) => tlog::keys_for_release(roots, Micros(World::system().now())),
+        Some(_) => tlog::keys_for_release(signing, Micros(World::system().now())),
     };
 
     let origin = keys.first().map_or("", |key| key.verifier().name());

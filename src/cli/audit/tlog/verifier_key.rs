@@ -11,6 +11,8 @@ use crate::cli::args::log_keys;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig, parse_key_path};
+use crate::evidence::Signer;
+use crate::keyfile::rotation;
 
 /// Options of `tlog verifier-key`.
 #[derive(Clone, Debug, clap::Args)]
@@ -40,6 +42,7 @@ pub(super) async fn run(args: &VerifierKeyArgs) -> anyhow::Result<u8> {
         (None, None) => log_keys::load_configured_keys(&args.keys)?,
     };
     ensure!(!roots.is_empty(), "there is no log key: name its file, or add the dealer's --config");
+    let roots = select_keys_to_print(args, url.as_ref(), roots)?;
 
     let Some(url) = url else {
         for root in &roots {
@@ -61,4 +64,23 @@ pub(super) async fn run(args: &VerifierKeyArgs) -> anyhow::Result<u8> {
         warn(&format!("warning: database {url} has no checkpoint that this key has signed"));
     }
     Ok(CLEAN)
+}
+
+/// Leaves out the keys that a rotation has replaced, because this output gets published. A FILE with only such keys is
+/// printed, so that the operator can find out which verifier keys to withdraw after a theft.
+fn select_keys_to_print(
+    args: &VerifierKeyArgs,
+    url: Option<&DatabaseUrl>,
+    roots: Vec<Signer>,
+) -> anyhow::Result<Vec<Signer>> {
+    let Some(file) = &args.file else {
+        return log_keys::select_signing_keys(&roots, &log_keys::list_key_files(url, &args.keys));
+    };
+
+    let signing = rotation::without_replaced_keys(&roots, std::slice::from_ref(file))?;
+    if signing.is_empty() {
+        warn("warning: a rotation has replaced these keys. Do not publish those of a stolen key");
+        return Ok(roots);
+    }
+    Ok(signing)
 }

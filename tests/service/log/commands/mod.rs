@@ -3,6 +3,7 @@
 mod derived_keys;
 mod keys;
 mod old_keys;
+mod replaced_keys;
 mod restored_room;
 mod rotation;
 mod saved_files;

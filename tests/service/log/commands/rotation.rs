@@ -19,13 +19,13 @@ support::on_both_stores!(
     replaced_key_verifies_a_backup_but_gets_no_successor,
 );
 
-const ROTATE: &str = "keys rotate log";
+pub const ROTATE: &str = "keys rotate log";
 
-fn printed_key(output: &str) -> String {
+pub fn printed_key(output: &str) -> String {
     output.lines().find_map(|line| line.strip_prefix("new verifier key: ")).expect(output).to_owned()
 }
 
-fn verifiers(room: &Room, file: &str) -> Vec<String> {
+pub fn verifiers(room: &Room, file: &str) -> Vec<String> {
     room.signers(file).iter().map(|key| key.verifier().to_string()).collect()
 }
 
