@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use razz_dealer::internal::client::reason;
-use razz_dealer::internal::dealer::Decks;
+use razz_dealer::internal::dealer::{Decks, TableRequest};
 use support::command::{ServeProcess, command, run};
 use support::faults::{Fault, FaultyStore};
 use support::fleet::Fleet;
@@ -137,6 +137,12 @@ async fn lost_key_leaves_the_dealer_ready_and_its_error_names_the_remedy() {
     table.get_hand(&mut client, &table.player(1)).await.expect("the next hand's cards");
 }
 
+/// Returns the ID of a finished hand whose down cards were never shown, so that a player's view of it needs the key.
+async fn deal_and_void(dealer: &TestDealer) -> String {
+    let hand = dealer.deal().await.view.number;
+    dealer.play(TableRequest::Void { hand, reason: "a test".into() }).await.expect("voided").id.to_string()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
 async fn missing_key_is_final_for_old_hands_and_for_commands_that_open_the_database() {
@@ -144,12 +150,12 @@ async fn missing_key_is_final_for_old_hands_and_for_commands_that_open_the_datab
     let TestDb::Postgres(fleet) = &db else { unreachable!() };
     let store = Arc::new(FaultyStore::new(db.store().await, Fault::Block, 0));
     store.clock_offset.store(-2 * i64::from(HOUR_MS) * 1000, Ordering::Relaxed);
-    let mut dealer = TestDealer::with_store(store.clone(), sealing_key(1), Decks::OsEntropy);
+    let dealer = TestDealer::with_store(store.clone(), sealing_key(1), Decks::OsEntropy);
     dealer.set_up_table(settings(), 2).await;
-    let old = dealer.play_hand().await.id.to_string();
+    let old = deal_and_void(&dealer).await;
     store.clock_offset.store(0, Ordering::Relaxed);
-    let recent = dealer.play_hand().await.id.to_string();
-    dealer.play_hand().await;
+    let recent = deal_and_void(&dealer).await;
+    deal_and_void(&dealer).await;
     dealer.close().await;
     let serve = fleet.serve();
     let mut client = serve.client().await;
