@@ -256,7 +256,7 @@ fn explain_log_error(error: LogError) -> anyhow::Error {
         LogError::Forked(why) => ForkedLog(why).into(),
         _ => anyhow!(
             "the database has no checkpoint that these log keys have signed, so nothing was changed. If you have \
-             rotated the key since the backup, append the one of that time from the .old file to the key file. \
+             rotated the key since the backup, name the key file and then its .old file, each with --tlog-key-file. \
              Otherwise, check the database with `razz-dealer reconcile`. To accept its log as it is, run `razz-dealer \
              tlog start`, which signs it under a new name, and then this command again"
         ),

@@ -77,7 +77,7 @@ async fn replaced_key_verifies_a_backup_but_gets_no_successor(db: &TestDb) {
     fs::write(room.files.path("tlog.key"), both).expect("written");
     let resumed = room.run("recover --resume nothing.jsonl", 0);
 
-    assert_contains(&without_old.err, &["append the one of that time"]);
+    assert_contains(&without_old.err, &["the key file and then its .old file"]);
     assert_contains(&only_old.err, &["a rotation has replaced all of these log keys"]);
     let new = printed_key(&resumed.out);
     assert_eq!(room.files.read("tlog.key.pub"), format!("{current}\n{new}\n"));
