@@ -209,8 +209,8 @@ impl LogKeysConfig {
 pub struct WitnessConfig {
     /// The file in which the dealer remembers how far its database has come, so that it never serves an earlier state.
     /// Never restore this file from a backup. The default is the path of the log key, or else of the deck key, with
-    /// `.witness` appended. Set this if that folder is read-only, or if no key is in a file: `serve` does not start without
-    /// a witness file that it can write. With `none`, it keeps no file, and notices fewer losses after a restart.
+    /// `.witness` appended. Set this if that folder is read-only, or if no key is in a file: `serve` does not start
+    /// unless it can write this file. With `none`, it keeps no file, and notices fewer losses after a restart.
     #[arg(long, env = "RAZZ_WITNESS_FILE", value_name = "FILE",
           value_parser = OsStringValueParser::new().map(PathBuf::from))]
     witness_file: Option<PathBuf>,

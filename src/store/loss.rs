@@ -109,7 +109,7 @@ impl RecordReader {
     }
 
     /// Returns the value of a read that the list can do without, or its error. In Postgres, a failed read ends the
-    /// transaction, so this returns to its start, which keeps the snapshot. Fails if the database can no longer be read.
+    /// transaction, so this returns to its start, which keeps the snapshot. Fails if the connection is lost.
     pub async fn tolerate<T>(&mut self, read: Result<T, ReadError>) -> Result<Result<T, ReadError>, ReadError> {
         if read.is_err() {
             self.run_on_postgres("ROLLBACK TO opened").await?;

@@ -49,7 +49,9 @@ macro_rules! calls {
             /// Reads the request of the method `name`. Returns `None` if that is not in [`Call::NAMES`].
             pub fn from_json(name: &str, members: Members<'_>) -> Option<Result<Call, BadRequest>> {
                 match name {
-                    $(stringify!($name) => Some(to_message(stringify!($request), members).map(Box::new).map(Call::$name)),)+
+                    $(stringify!($name) => {
+                        Some(to_message(stringify!($request), members).map(Box::new).map(Call::$name))
+                    })+
                     _ => None,
                 }
             }

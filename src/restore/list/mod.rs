@@ -184,7 +184,7 @@ impl Losses {
             out.warn(&format!("the list may be incomplete, because {gap}"));
         }
         out.warn(&format!(
-            "if there is no better database, add the missing lines from your platform's records, and then the line {END}"
+            "without a better database, add the missing lines from your platform's records, and then the line {END}"
         ));
         Outcome::Unfinished
     }

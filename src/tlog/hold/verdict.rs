@@ -150,7 +150,9 @@ pub(super) fn judge(stamps: &Stamps, comparison: Comparison, served: Option<Serv
     if let Some(cause) = &stamps.lost {
         return Some(Hold::Lost(cause.clone()));
     }
-    if served.is_some_and(|served| stamps.last_release() > served.release) {
+    // The restores of another room say nothing about this dealer's.
+    let is_lacking = matches!(comparison, Comparison::Lacks { .. });
+    if !is_lacking && served.is_some_and(|served| stamps.last_release() > served.release) {
         return Some(Hold::Released);
     }
 

@@ -164,6 +164,8 @@ async fn missing_key_is_final_for_old_hands_and_for_commands_that_open_the_datab
     let for_recent = client.dealer.get_hand(get_hand(&recent, "p1")).await.expect_err("no key");
     let shown = run(&["show", &recent, "--as-player", "p1", "--database", &db.url(), "--key-file", &fleet.key_file()]);
 
-    assert_eq!([for_old.code(), for_recent.code()], [Code::DataLoss, Code::Unavailable]);
+    for (refused, code) in [(for_old, Code::DataLoss), (for_recent, Code::Unavailable)] {
+        assert_eq!((refused.code(), reason(&refused).as_str()), (code, "DECK_UNREADABLE"));
+    }
     assert!(shown.code == Some(2) && shown.err.contains("requires this database's key"), "{}", shown.err);
 }

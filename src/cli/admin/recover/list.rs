@@ -105,7 +105,7 @@ async fn is_held(url: &DatabaseUrl, postgres: &PostgresConfig, witness: Option<&
     hold != Ok(None)
 }
 
-/// Neither a finding nor a failed audit is an error, because honest rooms have old findings, and the list needs no audit.
+/// Neither a finding nor a failed audit is an error, because honest rooms have old findings, and the list is printed.
 async fn audit_and_summarise(url: &DatabaseUrl, postgres: &PostgresConfig) {
     let mut report = Report::default();
     let result = Box::pin(run_audit(url, postgres, &mut report)).await;
@@ -126,8 +126,8 @@ async fn audit_and_summarise(url: &DatabaseUrl, postgres: &PostgresConfig) {
         Ok(()) if findings.is_empty() => warn("the audit of the restored database has no findings. It opened no decks"),
         Ok(()) => {}
         Err(error) => warn(&format!(
-            "the list is printed, but the audit of the restored database is not complete: {}. Run `razz-dealer reconcile` \
-             before you continue",
+            "the list is printed, but the audit of the restored database is not complete: {}. Run `razz-dealer \
+             reconcile` before you continue",
             format_error_chain(&error)
         )),
     }

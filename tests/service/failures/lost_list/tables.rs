@@ -10,7 +10,8 @@ use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
 use super::{
-    DEFAULT_CURRENCY, NO_DEPARTURES, assert_refused, copy, deposit, list, lose, run_list, send_all, start_server,
+    DEFAULT_CURRENCY, NO_DEPARTURES, assert_refused, copy, deposit, list, lose, parse_list, run_list, send_all,
+    start_server,
 };
 
 support::on_both_stores!(
@@ -64,7 +65,7 @@ async fn departures_are_refused_for_a_seamless_or_unknown_currency(db: &TestDb) 
         if is_seamless {
             assert_refused(&output, &format!("the payment '{id}' shows that the currency '' has a seamless wallet"));
         } else {
-            assert_eq!((output.code, output.out.lines().count()), (Some(0), 2), "{}", output.err);
+            assert_eq!(parse_list(output).0.len(), 2);
         }
     }
 

@@ -162,13 +162,16 @@ async fn swap(live: &Database, backup: &Database) {
 #[ignore = "needs Postgres: tests/run"]
 async fn running_dealer_refuses_calls_and_stays_until_it_has_stored_the_loss() {
     let fleet = Fleet::create().await;
-    assert_eq!(fleet.serve().terminate(), Some(0));
+    // The first deposit gives the room its ID.
+    let first = fleet.serve();
+    first.client().await.wallets.deposit(deposit(2, 5)).await.expect("a deposit");
+    assert_eq!(first.terminate(), Some(0));
     let backup = fleet.database.copy().await;
     database::run(&backup.owner_url(), "ALTER TABLE stamps ADD CONSTRAINT no_loss CHECK (lost IS NULL)").await;
     let serve = fleet.serve();
     let mut client = serve.client().await;
     client.wallets.deposit(deposit(1, 5)).await.expect("a deposit");
-    eventually("a witness of the deposit", async || (witnessed_size(&fleet) == Some(1)).then_some(())).await;
+    eventually("a witness of the deposit", async || (witnessed_size(&fleet) == Some(2)).then_some(())).await;
 
     swap(&fleet.database, &backup).await;
     serve.wait_for_log(r#""cause":"lost""#);
