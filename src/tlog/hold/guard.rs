@@ -52,7 +52,7 @@ enum Look {
     Reached(Reach),
     /// The database must be compared with the witness.
     Behind,
-    /// There is nothing to compare, or the tables are locked.
+    /// There is nothing to compare, or the tables cannot be read.
     Nothing,
 }
 
@@ -213,9 +213,9 @@ impl Guard {
         match self.store.parts().stamps.read_reach(witness.staff_number()).await {
             Ok(reach) if witness.is_beyond(&reach) => Ok(Look::Behind),
             Ok(reach) => Ok(Look::Reached(reach)),
-            // A lock on the log must not stop play.
-            Err(StoreError::Busy) => Ok(Look::Nothing),
-            Err(error) => Err(error),
+            Err(error @ StoreError::Unreachable(_)) => Err(error),
+            // A log that is locked, damaged or forbidden proves nothing, and must not stop play.
+            Err(_) => Ok(Look::Nothing),
         }
     }
 
