@@ -97,6 +97,7 @@ async fn reconcile_rpc_returns_findings_and_summary() {
     let played = PlayedDb::new().await;
     let path = played.copy();
     assert_exit(&reconcile(&path, &[]), 0, &[]);
+    assert_exit(&run(&["recover", "--moved", "--database", &path.display().to_string()]), 0, &[]);
     let serve = ServeProcess::start(&path);
 
     let (findings, summary) = reconcile_by_rpc(&serve, "").await.expect("an answer");

@@ -83,6 +83,7 @@ async fn serve_starts_signed_log_only_with_a_key_that_has_never_signed() {
         for name in ["x.db", KEY_FILE, PUBLIC_KEYS_FILE] {
             fs::copy(original.path(name), files.path(name)).expect("copied");
         }
+        run_expecting(&["recover", "--moved", "--database", &files.path_arg("x.db")], 0);
         change(&files);
 
         let serve = files.serve();

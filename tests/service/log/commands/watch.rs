@@ -112,6 +112,7 @@ async fn log_watcher_tolerates_outage_and_temporarily_older_checkpoint() {
 
     // With its witness, the dealer would not serve the older database.
     files.remove("x.db.tlog-key.witness");
+    run_expecting(&["recover", "--moved", "--database", &files.path_arg("older.db")], 0);
     let older = serve_at("older.db");
     eventually("the older checkpoint", async || files.read("err").contains("A failover can cause this")).await;
     stop_dealer(older);

@@ -132,7 +132,8 @@ async fn fork_ends_open_feed_stream() {
     let mut reader = FeedReader::open(&server.client, "").await.expect("a stream");
     reader.read_until(3).await;
 
-    tamper(&db, &restore_sql(&db, &entries[0])).await;
+    // The stored head still covers these leaves. A whole restore would hold the room instead.
+    tamper(&db, "DELETE FROM tlog_leaves WHERE n > 0").await;
     let (more, end) = reader.read_to_end().await;
 
     assert_eq!((more, reason(&end).as_str()), (Vec::new(), "RESUME_TOKEN_INVALID"));

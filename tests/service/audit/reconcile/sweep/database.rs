@@ -31,15 +31,21 @@ impl Location {
         }
     }
 
+    /// Returns a copy without stamps, which a dealer serves.
     pub async fn copy(&self) -> Location {
-        match self {
+        let (copy, remove_stamps) = match self {
             Location::File(folder) => {
                 let copy = tempfile::tempdir().expect("a folder");
                 std::fs::copy(file_in(folder), file_in(&copy)).expect("a copy");
-                Location::File(copy)
+                (Location::File(copy), "PRAGMA user_version = 0")
             }
-            Location::Server(database) => Location::Server(database.copy().await),
-        }
+            Location::Server(database) => (Location::Server(database.copy().await), "DELETE FROM stamps"),
+        };
+
+        let mut owner = copy.connect().await;
+        owner.run(remove_stamps).await.expect("no stamps");
+        owner.close().await;
+        copy
     }
 
     /// Opens the store as a dealer does.
