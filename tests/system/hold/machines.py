@@ -26,7 +26,7 @@ def find_forgotten(before: Json, after: Json) -> list[str]:
         # After a restore, the dealer begins a new witness.
         return ["released_at"] if releases[1] < releases[0] else []
 
-    def has_gone_back(old: tuple[int, str], new: tuple[int, str]) -> bool:
+    def has_gone_back(old: tuple[int, object], new: tuple[int, object]) -> bool:
         return new[0] <= old[0] and new != old
 
     is_forgotten = {
@@ -37,9 +37,9 @@ def find_forgotten(before: Json, after: Json) -> list[str]:
     return [field for field in is_forgotten if is_forgotten[field]]
 
 
-def get_staff_record(witness: Json) -> tuple[int, str]:
+def get_staff_record(witness: Json) -> tuple[int, int]:
     record = witness.get("staff_record")
-    return (record["number"], record["hash"]) if record else (-1, "")
+    return (record["number"], record["stored_at"]) if record else (-1, 0)
 
 
 class Machine(Client):
