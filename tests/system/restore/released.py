@@ -1,4 +1,4 @@
-"""Restores backups of 0.8.0, and of 0.4.0, whose schema cannot store a stop yet."""
+"""Restores backups of 0.9.0, 0.8.0, and 0.4.0, whose schema cannot store a stop yet."""
 
 import gzip
 import json
@@ -26,6 +26,12 @@ from terminal import (
 )
 
 OLDEST, NEWEST = (ROOT / "tests/compat/releases" / commit for commit in ("380791b", "f8e0dd4"))
+WITH_HOLD = ROOT / "tests/compat/releases/0059fe6"
+# The list as `recover --old` of 0.9.0 writes it, without a first and a last line.
+RELEASED_LIST = (
+    '{"call":"RevokeTokens","name":"till-3","reason":"Stolen","requestId":"lost","by":"olga",'
+    '"time":"2027-01-08T20:50:00.000000Z"}\n'
+)
 LOST_REVOCATION = """
     INSERT INTO staff_records (number, kind, subject, reason, caller, request_id, request_hash, stored_at)
     SELECT number + 1, 'revoke', 'till-3', 'Stolen', 'olga', 'lost', request_hash, stored_at
@@ -117,6 +123,18 @@ def without_the_old_database(server: Node) -> None:
     print("ok: a backup of 0.4.0, with a list that the operator has written")
 
 
+def released_list(server: Node | None) -> None:
+    with Terminal(server) as terminal:
+        install(terminal, server, WITH_HOLD)
+        stolen = terminal.issue("till-3", "cashier")
+        terminal.load_and_hold()
+
+        (terminal.folder / "lost.jsonl").write_text(RELEASED_LIST)
+
+        finish(terminal, stolen, repeat_the_file(terminal))
+    print(f"ok: on {'Postgres' if server else 'SQLite'}, a backup of 0.9.0, with a list of that release")
+
+
 def load_again(terminal: Terminal) -> None:
     """Replaces the restored database, and keeps the old one."""
     if terminal.server:
@@ -176,6 +194,8 @@ def rehearsal() -> None:
 
 def check(server: Node) -> None:
     without_the_old_database(server)
+    released_list(server)
+    released_list(None)
     one_backup_three_times(server)
     one_backup_three_times(None)
     rehearsal()
