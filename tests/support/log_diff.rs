@@ -12,12 +12,16 @@ const COMPARED_CRATES: [&str; 2] = [" razz_dealer", " sqlx"];
 /// their number and row counts may differ. Timing determines how often the signed log advances and by how many leaves,
 /// and each of its statements mentions a `tlog_` table. Timing also determines how many sessions the pool opens, and
 /// each session sets the check interval once. Whether play is stopped is read again when the last reading is old.
-/// Each beat of the heartbeat and each new session reads the server's identity.
-const TIMING_DEPENDENT_SQL: [&str; 4] = [
+/// Each beat of the heartbeat and each new session reads the server's identity. The check for a hold runs each second
+/// and after each new session, and ends its transactions with a rollback.
+const TIMING_DEPENDENT_SQL: [&str; 7] = [
     " FROM tlog_",
     "kind IN ('stop', 'reopen')",
     "set_config('client_connection_check_interval'",
     "-- Identifies the server by its start time",
+    "-- The function saves the right to read pg_database",
+    r#"summary="ROLLBACK""#,
+    "summary=ROLLBACK",
 ];
 
 /// Returns up to five lines that occur more often in one log than in the other.

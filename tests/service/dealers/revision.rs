@@ -70,7 +70,7 @@ async fn actions_never_query_the_upgrade_status() {
     second.play_out(hand).await;
     second.play(TableRequest::Settle { hand: 1 }).await.expect("settled");
 
-    let error = second.play(TableRequest::Deal { hand: 2 }).await.map(drop).expect_err("a deal does ask");
+    let error = second.store.oldest_dealer_schema().await.expect_err("a query of the status would have failed");
     assert!(error.to_string().contains("razz_oldest_dealer"), "{error}");
 
     first.close().await;

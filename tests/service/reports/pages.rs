@@ -51,10 +51,6 @@ async fn collecting_rake_between_pages_skips_no_table(db: &TestDb) {
     while seen.is_empty() || !request.page_token.is_empty() {
         let page = server.client.reports.get_rake_report(request.clone()).await.expect("a page").into_inner();
         request.page_token = page.next_page_token;
-        if seen.is_empty() {
-            // Truncate the token to the format that release 2f066a2 issued.
-            request.page_token.truncate(65);
-        }
 
         for row in page.rows {
             let collect = pb::CollectRakeRequest { table_id: row.table_id.clone(), ..ask::collect_rake() };

@@ -145,16 +145,16 @@ async fn polling_misses_no_revocations() {
     let db = TestDb::postgres().await;
     let server = AuthServer::with_store(db.store().await).await;
 
-    // First, thousands of revocations arrive at once. Then the numbers start again, as after a restore from a backup.
-    for (prefix, count) in [("many", 4001), ("restored", 1)] {
-        let last = issue_token(&signing_key(1), &[Role::Player], &format!("{prefix}{count}"), HOUR_SECS);
-        let sql = format!(
-            "DELETE FROM staff_records; INSERT INTO staff_records \
-             SELECT n, now(), 'revoke', '{prefix}' || n, '', '', '', sha256('') FROM generate_series(1, {count}) AS n"
-        );
-        db.tamper(&sql).await;
+    // First, thousands of revocations arrive at once. Then the last one is replaced, so all must be read again. It
+    // keeps its number and time, because a lost record would hold the room.
+    let many = "INSERT INTO staff_records \
+                SELECT n, now(), 'revoke', 'many' || n, '', '', '', sha256('') FROM generate_series(1, 4001) AS n";
+    let replaced = "UPDATE staff_records SET subject = 'replaced' || number WHERE number IN (1, 4001)";
+    for (name, sql) in [("many4001", many), ("replaced1", replaced)] {
+        let last = issue_token(&signing_key(1), &[Role::Player], name, HOUR_SECS);
+        db.tamper(sql).await;
 
-        eventually(prefix, async || !is_accepted(&server, &last).await).await;
+        eventually(name, async || !is_accepted(&server, &last).await).await;
     }
     server.stop().await;
 }

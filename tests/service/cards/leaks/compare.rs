@@ -214,6 +214,13 @@ fn mask_row(table: &str, row: &str) -> String {
         }
     }
 
+    // A stamp identifies its transaction and its database.
+    if table == "stamps" {
+        for name in ["xid", "database_oid", "address"] {
+            replace_between(&mut out, &format!("\"{name}\":"), ',', |_| "an ID".to_owned());
+        }
+    }
+
     replace_between(&mut out, "checkpoint='", '\'', signed_log::mask_note);
     replace_between(&mut out, "\"checkpoint\":\"", '"', |note| signed_log::mask_note(&note.replace("\\n", "\n")));
     // On Postgres, a hand ID begins with a timestamp from the database server's clock.

@@ -1,7 +1,10 @@
 //! Point-in-time recovery, from a base backup and the archived write-ahead log.
 
+use std::sync::Arc;
+
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::lab::players::Bots;
+use razz_dealer::internal::store::Store;
 use razz_dealer::internal::world::Stopwatch;
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use support::database::Cluster;
@@ -69,6 +72,11 @@ async fn play_resumes_after_point_in_time_recovery() {
     assert_eq!(count_records(&fleet.database.owner_url()).await, expected);
     fleet.reconcile().await;
     println!("{expected} records were restored and checked in {} ms", begun.elapsed().as_millis());
+
+    // The server has a new address, so the room is held. A restore would void the hand that this test continues.
+    let store: Arc<dyn Store> = fleet.database.store().await;
+    store.parts().stamps.replace_stamps(None).await.expect("a confirmed move");
+    store.close().await;
 
     let member = fleet.start_member(4).await;
     let mut client = member.client.clone();
