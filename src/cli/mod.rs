@@ -40,7 +40,6 @@ pub use output::{format_error_chain, print_final_error};
 pub use parse::parse;
 pub use play::{bots, demo, watch};
 
-use crate::os::files;
 use crate::{os, telemetry};
 
 /// The command line of `razz-dealer`.

@@ -7,7 +7,7 @@ use super::lines::{Action, Line};
 use super::{LISTED_PREFIX, Output};
 use crate::client::FailedCall;
 use crate::grpc::{Call, StaffClient};
-use crate::store::loss::RestoreLock;
+use crate::store::restore_lock::RestoreLock;
 use crate::text::escape_line;
 
 /// What a line is about. The lines of one subject keep their order.

@@ -20,7 +20,7 @@ use crate::ledger::HandId;
 use crate::pb;
 use crate::record::Micros;
 use crate::store::audit::schema::require_complete_schema;
-use crate::store::loss::RestoreLock;
+use crate::store::restore_lock::RestoreLock;
 use crate::store::{Store, StoreError};
 use crate::text::escape_line;
 use crate::tlog::hold::{Guard, Witness, read_first_leaf};

@@ -4,6 +4,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Log;
+use super::hold::read_first_leaf;
 use crate::evidence::TreeHash;
 use crate::store::StoreError;
 
@@ -31,7 +32,7 @@ impl Log {
         }
 
         let is_durable = self.hashed.borrow().head.size > 0;
-        let id = self.log_store().leaves(0..1).await?.first().map(|leaf| TreeHash::of_leaf(&leaf.bytes));
+        let id = read_first_leaf(self.log_store()).await?;
         if is_durable && let Some(id) = id {
             self.room.id.get_or_init(|| id);
         }

@@ -24,10 +24,10 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "backfill facts form mucked", "buy_in heading missed_turn", "own_seats play", "action_bar", "regions", "page",
     ]),
     ("src/cli", &[
-        "exit", "files named output signals bytes console_server", "args progress", "admin audit lab office play serve",
+        "exit", "named output signals bytes console_server", "args progress", "admin audit lab office play serve",
         "Cli Command", "help", "parse shell",
     ]),
-    ("src/store", &["interface", "shared", "postgres sqlite", "loss"]),
+    ("src/store", &["interface", "shared", "postgres sqlite", "loss restore_lock"]),
     ("src/store/interface", &[
         "error state", "confirmations deck_keys hand_lists lease log reports stamps webhooks writable",
         "catch_up commit link", "staff", "suspension tournaments", "audit",

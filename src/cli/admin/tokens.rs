@@ -9,10 +9,10 @@ use tempfile::NamedTempFile;
 use zeroize::Zeroizing;
 
 use crate::cli::exit::CLEAN;
-use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::engine::Micros;
 use crate::identity::{Caller, Role, SigningKey, TokenKeys, TokenRules};
 use crate::ledger::HOUSE;
+use crate::os::files::{AtomicFile, PRIVATE_MODE};
 use crate::os::{self, input};
 use crate::world::World;
 

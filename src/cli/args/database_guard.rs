@@ -9,8 +9,8 @@ use std::sync::Arc;
 use anyhow::{Context, bail};
 
 use super::database;
-use crate::cli::files;
 use crate::config::{DatabaseUrl, PostgresConfig};
+use crate::os::files;
 use crate::store::postgres::PostgresStore;
 use crate::store::sqlite::{self, SqliteStore};
 use crate::store::{Store, StoreError, Writable};

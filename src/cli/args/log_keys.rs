@@ -6,10 +6,10 @@ use std::{fs, io};
 use anyhow::{Context, ensure};
 
 use super::verifier_keys;
-use crate::cli::files;
 use crate::config::{DatabaseUrl, LogKeysConfig};
 use crate::evidence::{Signer, Verifier, saved};
 use crate::keyfile::{self, rotation};
+use crate::os::files;
 use crate::os::input;
 
 /// The error message for key files without a key that may sign.

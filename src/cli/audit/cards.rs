@@ -9,10 +9,10 @@ use zeroize::Zeroizing;
 
 use crate::cli::bytes::{decode_hex_or_base64, decode_lowercase_hex, encode_base64};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::engine::Seat;
 use crate::evidence::saved;
 use crate::fairness::{CardSecret, HandRef, Revealed, take_over};
+use crate::os::files::{AtomicFile, PRIVATE_MODE};
 use crate::os::input;
 use crate::text::escape_for_terminal;
 use crate::world::World;

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use uuid::Uuid;
 
-use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::os;
+use crate::os::files::{AtomicFile, PRIVATE_MODE};
 
 pub(super) enum Output {
     /// Standard output, a pipe or a device. Writes to a stream cannot be undone.

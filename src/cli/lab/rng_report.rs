@@ -8,10 +8,11 @@ use anyhow::Context;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::{files, output};
+use crate::cli::output;
 use crate::dealer::Decks;
 use crate::fairness::{DeckSecret, Seed};
 use crate::lab::shuffles::{HOW_TO_READ, Report, cards, examine, numbered_seed, svg};
+use crate::os::files;
 use crate::world::{NoEntropy, World};
 
 /// Options of `rng-report`.

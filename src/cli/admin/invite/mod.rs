@@ -13,10 +13,10 @@ use url::{Host, Url};
 use super::tokens::{self, Claims};
 use crate::cli::args::zone;
 use crate::cli::exit::CLEAN;
-use crate::cli::files::{AtomicFile, PRIVATE_MODE};
 use crate::cli::output::warn;
 use crate::engine::{Micros, PlayerId, TableSettings};
 use crate::identity::Role;
+use crate::os::files::{AtomicFile, PRIVATE_MODE};
 use crate::world::World;
 use page::Invitation;
 

@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail, ensure};
 use zeroize::Zeroizing;
 
-use crate::cli::files;
 use crate::keyfile::rotation::{self, Key, RotationRecord};
 use crate::os;
+use crate::os::files;
 
 /// A key file, locked against other rotations.
 pub(super) struct KeyFile<K> {

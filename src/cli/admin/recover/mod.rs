@@ -1,7 +1,7 @@
 //! `razz-dealer recover`: takes the steps of a restore, or lists open hands and settles those that are due.
 
+mod key_files;
 mod list;
-mod release;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use clap::ArgGroup;
 use jiff::Timestamp;
-use release::LogKeyFiles;
+use key_files::LogKeyFiles;
 
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::times::Time;
@@ -25,7 +25,7 @@ use crate::restore::hands::Plan;
 use crate::restore::resume::{ForkedLog, Restore};
 use crate::restore::{Outcome, Output, hold, lines, stop};
 use crate::store::Store;
-use crate::store::loss::RestoreLock;
+use crate::store::restore_lock::RestoreLock;
 use crate::world::World;
 
 /// All options of `recover`.

@@ -12,10 +12,10 @@ use crate::cli::args::error_hints;
 use crate::cli::audit::opening::with_new_request_id;
 use crate::cli::audit::source::{HandSource, error_reason};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE, exit_code};
-use crate::cli::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::cli::output::{format_error_chain, warn};
 use crate::cli::progress::ProgressMeter;
 use crate::engine::PlayerId;
+use crate::os::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::os::shell_quote;
 use crate::pb;
 

@@ -14,11 +14,11 @@ use crate::cli::args::database::Mode;
 use crate::cli::args::times::Time;
 use crate::cli::args::{parse_currency, parse_player, parse_table, zone};
 use crate::cli::exit::{CLEAN, UNUSABLE};
-use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::{format_error_chain, warn};
 use crate::client::{self};
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
+use crate::os::files::PRIVATE_MODE;
 use crate::pb::{self, ExportFormat};
 use crate::text::escape_for_terminal;
 

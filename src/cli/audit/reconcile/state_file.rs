@@ -9,8 +9,8 @@ use anyhow::{Context, ensure};
 
 use crate::audit::Extent;
 use crate::audit::state::{self, State};
-use crate::cli::files::{self, AtomicFile};
 use crate::cli::output::warn;
+use crate::os::files::{self, AtomicFile};
 use crate::text::escape_for_terminal;
 
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";

@@ -11,8 +11,8 @@ use crate::cli::args::verifier_keys;
 use crate::cli::audit::checkpoint_files::{
     self, ALARM_TEXT_FILE, ALARMS_FOLDER, COMPARED_FILE, EXTENSION, KEYS_FILE, SavedCheckpoint, describe_file,
 };
-use crate::cli::files;
 use crate::evidence::{Checkpoint, Verifier, saved};
+use crate::os::files;
 use crate::os::{self, input};
 use crate::text::escape_line;
 use crate::tlog::watcher::Alarm;

@@ -14,12 +14,12 @@ use super::service::{CheckpointClient, CheckpointReply, ServiceArgs};
 use crate::cli::args::{VerifierKeys, error_hints};
 use crate::cli::audit::checkpoint_files::{SavedCheckpoint, describe_file};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
-use crate::cli::files;
 use crate::cli::output::{alert, format_error_chain, warn};
 use crate::cli::signals::{ignore_hangup_in_service, run_until_signal, stop_signal};
 use crate::client::is_unavailable;
 use crate::evidence::{Checkpoint, Verifier};
 use crate::os;
+use crate::os::files;
 use crate::tlog::LogError;
 use crate::tlog::watcher::{Alarm, CheckpointResponse, Verdict, verify_checkpoint_response};
 

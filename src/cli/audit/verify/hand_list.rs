@@ -8,10 +8,10 @@ use std::path::Path;
 use anyhow::Context;
 use uuid::Uuid;
 
-use crate::cli::files;
 use crate::evidence::MAX_FILE_KIB;
 use crate::evidence::receipts::TableHandNumber;
 use crate::ledger::TableId;
+use crate::os::files;
 use crate::os::input;
 use crate::text::encoding;
 

@@ -6,9 +6,9 @@ use std::path::Path;
 
 use anyhow::ensure;
 
-use crate::cli::files::sync_parent_folder;
 use crate::cutter::Cutter;
 use crate::evidence::receipts::MAX_KIB;
+use crate::os::files::sync_parent_folder;
 use crate::os::{self, input};
 use crate::text::encoding;
 

@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
 use crate::cli::args::verifier_keys;
-use crate::cli::files::{self, AtomicFile, PRIVATE_MODE};
 use crate::cli::output::warn;
 use crate::config::IdentityConfig;
 use crate::engine::Micros;
@@ -19,6 +18,7 @@ use crate::evidence::Signer;
 use crate::history::rfc3339;
 use crate::identity::{Caller, Role, SigningKey, TokenRules};
 use crate::keyfile;
+use crate::os::files::{self, AtomicFile, PRIVATE_MODE};
 use crate::os::{self, input};
 use crate::world::World;
 

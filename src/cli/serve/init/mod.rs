@@ -18,9 +18,9 @@ use self::options::Options;
 use super::checks;
 use crate::cli::args::room_config::CONFIG;
 use crate::cli::exit::CLEAN;
-use crate::cli::files::PRIVATE_MODE;
 use crate::cli::output::warn;
 use crate::config::DatabaseUrl;
+use crate::os::files::PRIVATE_MODE;
 use crate::text::escape_for_terminal;
 use crate::{keyfile, os};
 
