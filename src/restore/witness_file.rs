@@ -70,8 +70,8 @@ impl WitnessFile {
         }
     }
 
-    /// Returns the saved witness of this key. A damaged one proves nothing, so it is ignored.
-    pub fn load(&self, key: &str) -> Option<Witness> {
+    /// Returns the saved witness, if it is of one of these keys. A damaged one proves nothing, so it is ignored.
+    pub fn load(&self, keys: &[String]) -> Option<Witness> {
         let path = self.path.display();
         let bytes = input::read_file_with_limit(&self.path, MAX_KIB);
         if bytes.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
@@ -82,7 +82,7 @@ impl WitnessFile {
             tracing::warn!(witness_file = %path, "the witness file is damaged or unreadable, so it is ignored");
             return None;
         };
-        (saved_key == key).then_some(witness)
+        keys.contains(&saved_key).then_some(witness)
     }
 
     /// Saves the witness whenever it has changed, but at most once a second. Never returns.

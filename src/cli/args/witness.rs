@@ -60,14 +60,23 @@ impl WitnessOptions<'_> {
         Some(log_keys::load_keys(self.url, self.log_keys).ok()?.first()?.verifier().name().to_owned())
     }
 
-    /// Returns the name of the log key, or else the ID of the deck key. It is empty if there is neither.
+    /// Returns the name of the log key, or else the IDs of the deck keys, the current one first. A rotation changes
+    /// the current deck key, and the witness of the former one must still count.
+    fn read_key_names(self) -> Vec<String> {
+        if let Some(name) = self.read_log_name() {
+            return vec![name];
+        }
+        let deck_keys = deck_keys::available_keys(self.url, self.keys).ok().flatten();
+        deck_keys.map_or_default(|keys| keys.ids().map(|id| id.to_string()).collect())
+    }
+
+    /// Returns the name under which the witness is saved.
     pub fn read_key_name(self) -> String {
-        let deck_key = || Some(deck_keys::available_keys(self.url, self.keys).ok()??.current().id().to_string());
-        self.read_log_name().or_else(deck_key).unwrap_or_default()
+        self.read_key_names().into_iter().next().unwrap_or_default()
     }
 
     pub fn load(self) -> Option<Witness> {
-        self.locate()?.load(&self.read_key_name())
+        self.locate()?.load(&self.read_key_names())
     }
 
     /// Returns the guard of a dealer with these options.

@@ -4,10 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use razz_dealer::pb;
+use serde_json::Value;
 use sqlx::{Connection as _, SqliteConnection};
 use support::command::{RunOutput, ServeProcess, run};
 use support::requests::{deposit, fresh_id};
 use support::test_dealer::TestDb;
+use support::wait::eventually;
 
 support::on_both_stores!(loss_of_only_a_staff_record_holds_the_room);
 
@@ -85,8 +87,14 @@ async fn loss_of_only_a_staff_record_holds_the_room(db: &TestDb) {
     let revocation =
         pb::RevokeTokensRequest { name: "till-3".to_owned(), reason: "Stolen".to_owned(), request_id: fresh_id() };
     client.staff.revoke_tokens(revocation).await.expect("revoked");
-    drop(client);
-    assert_eq!(dealer.terminate(), Some(0));
+    let witness = match db {
+        TestDb::Sqlite(_) => db.url() + ".tlog-key.witness",
+        TestDb::Postgres(fleet) => fleet.key_file() + ".witness",
+    };
+    let has_both = |saved: Value| saved["staff_record"]["number"] == 1 && saved["first_leaf"].is_string();
+    let read_witness = || serde_json::from_slice(&fs::read(&witness).ok()?).ok();
+    eventually("a witness of the revocation", async || read_witness().is_some_and(has_both)).await;
+    dealer.kill();
 
     db.tamper("DELETE FROM staff_records").await;
 

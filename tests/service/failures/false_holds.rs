@@ -67,6 +67,21 @@ async fn witness_that_is_damaged_or_of_another_key_is_ignored() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
+async fn witness_of_an_unsigned_room_outlasts_a_new_deck_key() {
+    let (fleet, backup) = room_with_backup().await;
+    let new_key = fleet.path("new.key").display().to_string();
+    assert_eq!(run(&["keys", "new", &new_key]).code, Some(0));
+    let keys = [new_key, fleet.key_file()].map(|file| std::fs::read_to_string(file).expect("a key"));
+    std::fs::write(fleet.key_file(), keys.concat()).expect("written");
+
+    let serve = fleet.serve_with(&backup.dealer_url(), &[]);
+
+    let refusal = serve.client().await.wallets.deposit(deposit(1, 100)).await.expect_err("a hold");
+    assert_error(&refusal, "Unavailable ROOM_HELD");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn two_rooms_can_share_a_deck_key() {
     let (fleet, other) = (Fleet::create().await, Database::create().await);
 

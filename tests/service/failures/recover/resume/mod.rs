@@ -15,6 +15,7 @@ use razz_dealer::pb;
 use support::command::{RunOutput, run};
 use support::requests::{TABLE, deal, deposit, player, resume_play, withdraw};
 use support::test_dealer::TestDb;
+use support::wait::eventually;
 
 use room::{Contents, IN_WALLET, LOG_NAME, Room, STACK, assert_exit, fetch_table, finish, payment, stop};
 
@@ -156,7 +157,14 @@ async fn list_from_an_outdated_old_database_is_called_incomplete(live: &TestDb) 
     let (restored, outdated) = (room.copy(live).await, room.copy(live).await);
     let dealer = room.serve(live);
     let mut client = dealer.client().await;
+    let witnessed_size = || {
+        let saved = fs::read(room.path("tlog.key.witness")).expect("a witness");
+        serde_json::from_slice::<serde_json::Value>(&saved).expect("JSON")["size"].as_u64()
+    };
+    // The table, two deposits and two buy-ins of two records each come before the withdrawal.
+    let size = 1 + 2 + 2 * 2 + 1;
     client.wallets.withdraw(withdraw(1, 500)).await.expect("paid out");
+    eventually("a witness of the withdrawal", async || witnessed_size() == Some(size)).await;
     stop(dealer, client);
     let list = |old: &TestDb| room.run(&restored, &["recover", "--old", &old.dealer_url(), "--no-departures"]);
 
