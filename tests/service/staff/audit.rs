@@ -4,9 +4,10 @@ use std::assert_matches;
 use std::time::Duration;
 
 use razz_dealer::internal::audit::{Baselines, Extent, Scope, check, check_since};
+use razz_dealer::internal::dealer::Decks;
 use razz_dealer::pb;
 use support::requests::{add_chips, leave_seat, settings, sit_in, sit_out, take_seat, withdraw};
-use support::test_dealer::TestDb;
+use support::test_dealer::{TestDb, TestDealer, sealing_key};
 use support::test_server::TestServer;
 
 use super::{reinstate, suspend};
@@ -44,8 +45,21 @@ const CASES: [Case; 9] = [
     (&[("freeze", 600)], 0, 0, "is in the future"),
 ];
 
+/// Runs `sql` while no dealer serves, because one that saw a staff record vanish would hold the room. Returns a new
+/// server, which has seen none.
+async fn tamper_and_restart(db: &TestDb, server: TestServer, sql: &str) -> TestServer {
+    let store = server.stop_server().await;
+    db.tamper(sql).await;
+    let dealer = TestDealer::with_store(store, sealing_key(1), Decks::OsEntropy);
+    TestServer::serve(dealer.store, dealer.dealer, Into::into).await
+}
+
 /// Replaces all staff records with these rows of `kind`, `case_id`, `case_kind` and minutes from now.
-async fn plant_staff_records(db: &TestDb, rows: impl Iterator<Item = (&str, &str, &str, i64)>) {
+async fn plant_staff_records(
+    db: &TestDb,
+    server: TestServer,
+    rows: impl Iterator<Item = (&str, &str, &str, i64)>,
+) -> TestServer {
     let mut sql = "DELETE FROM staff_records;".to_owned();
     for (number, (kind, case_id, case_kind, minutes)) in (1..).zip(rows) {
         let (time, hash) = match db {
@@ -59,7 +73,7 @@ async fn plant_staff_records(db: &TestDb, rows: impl Iterator<Item = (&str, &str
         ]
         .concat();
     }
-    db.tamper(&sql).await;
+    tamper_and_restart(db, server, &sql).await
 }
 
 /// Returns the findings and warnings of a full audit, after checking that an audit with a state file agrees.
@@ -78,7 +92,7 @@ async fn audit(server: &TestServer) -> (Vec<String>, Vec<String>) {
 
 /// Starts a server whose records have the real time.
 async fn start_server(db: &TestDb) -> TestServer {
-    let dealer = support::test_dealer::TestDealer::open(db, support::test_dealer::sealing_key(1)).await;
+    let dealer = TestDealer::open(db, sealing_key(1)).await;
     let mut server = TestServer::serve(dealer.store, dealer.dealer, Into::into).await;
     server.create_table(settings(pb::RulesPreset::Club)).await;
     server.deposit(1, 1_000).await;
@@ -96,14 +110,14 @@ async fn audit_reports_play_inside_a_suspension(db: &TestDb) {
         |lines: &[String]| lines.iter().filter(|line| FORBIDDEN.iter().any(|it| line.contains(it))).count();
 
     // No clock explains that a suspended player is still playing.
-    plant_staff_records(db, [("freeze", "", "", -1)].into_iter()).await;
+    server = plant_staff_records(db, server, [("freeze", "", "", -1)].into_iter()).await;
     let (findings, warnings) = audit(&server).await;
     // The three table records are findings, and the withdrawal is a warning.
     assert_eq!((count_forbidden(&findings), count_forbidden(&warnings)), (3, 1), "{findings:#?} {warnings:#?}");
 
     server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
     for (records, finding_count, warning_count, other) in CASES {
-        plant_staff_records(db, records.iter().map(|&(kind, minutes)| (kind, "", "", minutes))).await;
+        server = plant_staff_records(db, server, records.iter().map(|&(kind, minutes)| (kind, "", "", minutes))).await;
         let (findings, warnings) = audit(&server).await;
 
         let context = format!("{records:?}: {findings:#?} {warnings:#?}");
@@ -126,7 +140,7 @@ async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
 
     // The suspension must begin after the buy-ins, and more than the audit's tolerance before the deal.
     tokio::time::sleep(Duration::from_secs(1)).await;
-    plant_staff_records(db, [("suspend", "", "", 0)].into_iter()).await;
+    server = plant_staff_records(db, server, [("suspend", "", "", 0)].into_iter()).await;
     tokio::time::sleep(Duration::from_secs(6)).await;
     for _ in 0..2 {
         let hand = server.deal().await;
@@ -145,14 +159,14 @@ async fn audit_reports_a_suspended_player_who_is_still_dealt_in(db: &TestDb) {
 }
 
 async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
-    let server = start_server(db).await;
+    let mut server = start_server(db).await;
     server.dealer.log().catch_up().await.expect("hashed");
     let records = [("suspend", "", "", -600), ("reinstate", "", "", -300)];
 
     let mut baselines = Baselines::default();
     // Both records are hours old. That is suspicious only for the second, which the first audit did not see.
     for (count, is_backdated) in [(1, false), (2, true)] {
-        plant_staff_records(db, records[..count].iter().copied()).await;
+        server = plant_staff_records(db, server, records[..count].iter().copied()).await;
         let (report, next) =
             check_since(&*server.store, &Scope::default(), Some(&baselines), Extent::New, None, &mut |_| {}).await;
         assert_eq!(
@@ -164,7 +178,8 @@ async fn audit_reports_staff_records_with_impossible_times(db: &TestDb) {
     }
 
     let infinity = if matches!(db, TestDb::Sqlite(_)) { "9223372036854775807" } else { "'infinity'" };
-    db.tamper(&format!("UPDATE staff_records SET stored_at = {infinity} WHERE number = 2")).await;
+    let misdate = format!("UPDATE staff_records SET stored_at = {infinity} WHERE number = 2");
+    server = tamper_and_restart(db, server, &misdate).await;
     assert_eq!(audit(&server).await.0, ["database: staff record 2 has an invalid time"]);
     server.stop().await;
 }
@@ -191,7 +206,7 @@ async fn audit_replays_the_cases(db: &TestDb) {
         (("revoke", "card", "freeze", -1), "has the kind `revoke`, replay gives `freeze`"),
         (("reinstate", "", "restore", -1), "has the kind `reinstate`, replay gives `restore`"),
     ] {
-        plant_staff_records(db, [open, planted].into_iter()).await;
+        server = plant_staff_records(db, server, [open, planted].into_iter()).await;
         let (findings, _) = audit(&server).await;
         assert_matches!(&findings[..], [only] if only.contains(expected), "{planted:?}: {findings:#?}");
     }

@@ -150,11 +150,12 @@ async fn polling_misses_no_revocations() {
     let many = "INSERT INTO staff_records \
                 SELECT n, now(), 'revoke', 'many' || n, '', '', '', sha256('') FROM generate_series(1, 4001) AS n";
     let replaced = "UPDATE staff_records SET subject = 'replaced' || number WHERE number IN (1, 4001)";
-    for (name, sql) in [("many4001", many), ("replaced1", replaced)] {
-        let last = issue_token(&signing_key(1), &[Role::Player], name, HOUR_SECS);
+    // A revocation covers only the tokens that were issued before it.
+    let issue = |name| issue_token(&signing_key(1), &[Role::Player], name, HOUR_SECS);
+    for (last, sql) in [(issue("many4001"), many), (issue("replaced1"), replaced)] {
         db.tamper(sql).await;
 
-        eventually(name, async || !is_accepted(&server, &last).await).await;
+        eventually(sql, async || !is_accepted(&server, &last).await).await;
     }
     server.stop().await;
 }
