@@ -191,3 +191,16 @@ fn load_command_rejects_missing_or_conflicting_options() {
         assert_eq!(run(&[&["load"], args].concat()).code, Some(2), "{args:?}");
     }
 }
+
+#[test]
+fn load_test_on_a_held_database_names_the_hold() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let url = format!("sqlite:{}", folder.path().join("load.db").display());
+    let load = ["load", "--tables", "1", "--hands", "1", "--database", &url];
+    assert_eq!(run(&load).code, Some(0));
+    assert_eq!(run(&["recover", "--hold", "--database", &url]).code, Some(0));
+
+    let ended = run(&load);
+
+    assert!(ended.code != Some(0) && ended.err.contains("an operator has begun a restore"), "{}", ended.err);
+}
