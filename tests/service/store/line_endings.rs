@@ -45,6 +45,8 @@ async fn sqlite_file_with_crlf_checksums_opens() {
     let folder = tempfile::tempdir().expect("a folder");
     let url = format!("sqlite:{}?mode=rwc", folder.path().join("razz.db").display());
     let mut conn = SqliteConnection::connect(&url).await.expect("a file");
+    // Every release has used a write-ahead log. A file without one is a backup, which is held.
+    sqlx::raw_sql("PRAGMA journal_mode = WAL").execute(&mut conn).await.expect("a write-ahead log");
 
     check_commands("sqlite", &mut conn, &url, &["reconcile", "load --tables 1 --hands 1", "reconcile"]).await;
 

@@ -137,9 +137,10 @@ fn new_sqlite_file_name_omits_the_query_string() {
     assert!(has("new.db") && has("new.db.key") && !has("new.db?mode=rwc"));
 
     // An existing file whose name includes the query string is still used, with a warning.
+    start_and_stop_in(folder.path(), "other.db");
     for name in ["", ".key"] {
-        let [from, to] = [format!("new.db{name}"), format!("old.db?mode=rwc{name}")];
-        std::fs::copy(folder.path().join(from), folder.path().join(to)).expect("a copy");
+        let [from, to] = [format!("other.db{name}"), format!("old.db?mode=rwc{name}")];
+        std::fs::rename(folder.path().join(from), folder.path().join(to)).expect("renamed");
     }
     assert!(start_and_stop_in(folder.path(), "sqlite://old.db?mode=rwc").contains("literally named"));
     assert!(!has("old.db") && !has("old.db.key"));
