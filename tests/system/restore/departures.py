@@ -137,12 +137,16 @@ def seamless_and_unknown_currencies_are_rejected(room: Room) -> None:
 def each_departure_is_listed_once_before_the_payments(room: Room) -> None:
     expected = sorted((room.ids[table], player) for table, (_, leaving, _) in TABLES.items() for player in leaving)
     without_option = room.terminal.list_lost("--no-departures")
+    assert f"{room.ids['closed since']} was closed" in room.terminal.read("err"), room.terminal.read("err")
 
     lines = room.list_lost()
 
-    assert sorted((line.get("tableId", ""), line["playerId"]) for line in lines[: len(expected)]) == expected, lines
-    assert lines[len(expected) :] == without_option
-    for note in ("'returns' left", f"{room.ids['closed since']} was closed", "'horse', 'points', 'ported'", "'play'"):
+    departures, closes, rest = lines[: len(expected)], lines[len(expected) :][:2], lines[len(expected) + 2 :]
+    assert sorted((line.get("tableId", ""), line.get("playerId")) for line in departures) == expected, lines
+    closed = {("CloseTable", room.ids[table]) for table in ("closed since", "closing")}
+    assert {(line["call"], line.get("tableId")) for line in closes} == closed, lines
+    assert rest == without_option
+    for note in ("'returns' left", "'horse', 'points', 'ported'", "'play'"):
         assert note in room.terminal.read("err"), room.terminal.read("err")
     assert room.list_lost() == lines
 
@@ -197,7 +201,7 @@ def check(terminal: Terminal) -> None:
     seamless_and_unknown_currencies_are_rejected(room)
     each_departure_is_listed_once_before_the_payments(room)
     no_deposit_is_suggested_for_a_seamless_wallet(room)
-    lines = [line for line in room.list_lost() if line["playerId"] != "seamless"]
+    lines = [line for line in room.list_lost() if line.get("playerId") != "seamless"]
     suggested = missing_chips_and_unsettled_hands_are_left_to_the_operator(room, lines)
     corrected_list_is_applied_once(room, lines, suggested)
 

@@ -168,7 +168,9 @@ def one_backup_three_times(server: Node | None) -> None:
 
         archive_the_old_database(terminal)
         terminal.load_and_hold()
-        assert [line["call"] for line in terminal.list_lost("--no-departures")] == ["RevokeTokens", "Deposit"]
+        # The earlier restore has voided the backup's open hands.
+        calls = [line["call"] for line in terminal.list_lost("--no-departures")]
+        assert set(calls[:-2]) == {"VoidHand"} and calls[-2:] == ["RevokeTokens", "Deposit"], calls
         log_names.append(repeat_the_file(terminal))
 
         assert balance(finish(terminal, stolen, log_names[-1]), "newcomer") == 70
