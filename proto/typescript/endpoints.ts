@@ -98,11 +98,15 @@ export class Endpoints {
   }
 
   private async probe(endpoint: Endpoint, scope: Scope): Promise<void> {
-    do {
+    // A dealer that has just lost its database still says that it is ready, so calls must not return at once.
+    if (this.down.has(endpoint)) await pauseInBackground(PROBE_INTERVAL_MS);
+
+    while (!scope.isCancelled) {
       if (await isReady(endpoint, scope)) this.down.delete(endpoint);
       else this.down.add(endpoint);
       await pauseInBackground(PROBE_INTERVAL_MS);
-    } while (this.down.has(endpoint) && !scope.isCancelled);
+      if (!this.down.has(endpoint)) break;
+    }
     this.probes.delete(endpoint);
   }
 }

@@ -99,7 +99,10 @@ export class Link {
       const isConnectionFull = error.reason === "OVERLOADED" && error.retryAfterMs === undefined;
       const isNetworkError = !error.reason && !scope.isCancelled;
       if (isConnectionFull || isNetworkError) connection.isRetired = true;
-      if (isNetworkError || error.code === Code.Unavailable) this.endpoints.suspect(endpoint, isNetworkError);
+
+      // A dealer without its database keeps each call until the deadline, so the next call must not wait there too.
+      const isDown = isNetworkError || (error.code === Code.DeadlineExceeded && !scope.isCancelled);
+      if (isDown || error.code === Code.Unavailable) this.endpoints.suspect(endpoint, isDown);
       return scope.isCancelled ? error : (remedies.missingTls(error) ?? remedies.explain(error));
     };
 

@@ -3,11 +3,32 @@
 // This replaces Connect's `Http2SessionManager`, which removes its listeners from a session when it is aborted. If the
 // session has just failed, the unhandled error then crashes the process.
 
+import dns from "node:dns";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type OutgoingHttpHeaders } from "node:http2";
+import type { LookupFunction } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 
 /** The ping interval, short enough to detect a dead connection while a call still has time to retry. */
 const PING_MS = 10_000;
+
+/** The callbacks that wait for each running DNS lookup. */
+const pendingLookups = new Map<string, Parameters<LookupFunction>[2][]>();
+
+/**
+ * Runs at most one lookup of a host at a time. Node cannot cancel a lookup, and has only two threads for them. So if
+ * DNS hung for one dealer, its probes would otherwise block every other lookup of the process.
+ */
+const lookup: LookupFunction = (host, options, callback) => {
+  const key = JSON.stringify([host, options]);
+  const callbacks = pendingLookups.get(key) ?? [];
+  pendingLookups.set(key, callbacks);
+  if (callbacks.push(callback) > 1) return;
+
+  dns.lookup(host, options, (...result) => {
+    pendingLookups.delete(key);
+    for (const each of callbacks) each(...result);
+  });
+};
 
 export class Session {
   readonly authority: string;
@@ -47,7 +68,7 @@ export class Session {
   }
 
   private open(): ClientHttp2Session {
-    const session = connect(this.authority, this.tls);
+    const session = connect(this.authority, { lookup, ...this.tls });
 
     let isAnswered = true;
     const pings = setInterval(() => {

@@ -51,7 +51,8 @@ async def main(address: str, players: list[str], port: int) -> None:
         for player in players:
             await dealer.deposit(player_id=player, currency=CURRENCY, amount=1000, request_id="example-chips")
 
-        # From now on, the players' clocks wait whenever this process is down.
+        # From now on, the players' clocks wait whenever this process is down. A server that forks workers must call
+        # this in each worker, because their parent would keep the lease even while they all hang.
         await dealer.keep_lease()
 
         lobby = Lobby(dealer, pause=3)

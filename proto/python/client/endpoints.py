@@ -59,7 +59,8 @@ class Endpoint:
         self._tls = (tls or grpc.ssl_channel_credentials()) if has_tls else None
         self._has_alternative = has_alternative
         self.remedies = Remedies(has_tls, opt_out=f"http://{self.target}" if is_tls_for_token and not tls else None)
-        self.is_down = self.is_probed = False
+        self.is_down = False
+        self.prober: Thread | None = None
         self.excluded_until = 0.0
 
     @property
@@ -71,8 +72,8 @@ class Endpoint:
         options: list[tuple[str, int | str]] = [*OPTIONS, *channel_options(self.target)]
         options += [(name, FAILOVER_MS if self._has_alternative else PING_MS) for name in PING_OPTIONS]
         if self._has_alternative:
-            # Despite its name, this option is the time limit for connecting.
-            options.append(("grpc.min_reconnect_backoff_ms", FAILOVER_MS))
+            # Despite its name, the first option is the time limit for connecting. It does not cover the DNS lookup.
+            options += [("grpc.min_reconnect_backoff_ms", FAILOVER_MS), ("grpc.dns_ares_query_timeout", FAILOVER_MS)]
 
         # gRPC would send a whole list of addresses as the host, which HTTP/2 servers reject.
         first, *others = split_target(self.target)
@@ -115,6 +116,11 @@ class Endpoints:
         in_order = self.all[first:] + self.all[:first]
         in_order = [endpoint for endpoint in in_order if not endpoint.is_excluded] or in_order
 
+        # A forked process inherits which dealers are down, but not the threads that probe them.
+        for endpoint in in_order:
+            if endpoint.is_down:
+                self.suspect(endpoint, is_down=False)
+
         # One failure does not move a table, but a dealer can be ready and still be too busy for this call.
         if ready := [endpoint for endpoint in in_order if not endpoint.is_down]:
             return ready[failures // 2 % len(ready)]
@@ -141,16 +147,20 @@ class Endpoints:
 
         with self._lock:
             endpoint.is_down |= is_down
-            if not endpoint.is_probed:
-                endpoint.is_probed = True
-                Thread(target=self._probe, args=(endpoint,), daemon=True).start()
+            if not (endpoint.prober and endpoint.prober.is_alive()):
+                endpoint.prober = Thread(target=self._probe, args=(endpoint,), daemon=True)
+                endpoint.prober.start()
 
     def _probe(self, endpoint: Endpoint) -> None:
+        # A dealer that has just lost its database still says that it is ready, so calls must not return at once.
+        if endpoint.is_down:
+            self._closed.wait(PROBE_INTERVAL)
+
         while not self._closed.is_set():
             endpoint.is_down = not endpoint.is_ready()
             self._closed.wait(PROBE_INTERVAL)
 
             with self._lock:
                 if not endpoint.is_down:
-                    endpoint.is_probed = False
+                    endpoint.prober = None
                     return

@@ -20,18 +20,20 @@ def log_failure(error: Exception) -> None:
 
 
 class LeaseKeeper(CuttingCaller):
-    _is_keeping_lease = False
+    _renewals: Thread | None = None
 
     def keep_lease(self) -> None:
         """Renews the lease now, and then each second in a thread until the client is closed.
 
         Once the renewals stop, all clocks in the room wait. So call this only in a server that relays players' actions,
-        and never in a script that exits. Only the first renewal raises errors. Later ones are logged.
+        and never in a script that exits. If the server forks, call it in each worker and not in their parent. Only the
+        first renewal raises errors. Later ones are logged.
         """
         self._call(RENEW_LEASE, RenewLeaseRequest(), RenewLeaseResponse, None)
-        if not self._is_keeping_lease:
-            self._is_keeping_lease = True
-            Thread(target=self._renew_until_closed, daemon=True).start()
+        # In a forked process, the parent's thread is not alive.
+        if not (self._renewals and self._renewals.is_alive()):
+            self._renewals = Thread(target=self._renew_until_closed, daemon=True)
+            self._renewals.start()
 
     def _renew_until_closed(self) -> None:
         began = monotonic()

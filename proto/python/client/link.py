@@ -136,8 +136,11 @@ class Link(Generic[Channel]):
         is_connection_full = error.reason == "OVERLOADED" and error.retry_after is None
         if is_network_error or is_connection_full:
             attempt.connection.is_retired = True
-        if is_network_error or error.code == grpc.StatusCode.UNAVAILABLE:
-            self.endpoints.suspect(endpoint, is_down=is_network_error)
+
+        # A dealer without its database keeps each call until the deadline, so the next call must not wait there too.
+        is_down = is_network_error or error.code == grpc.StatusCode.DEADLINE_EXCEEDED
+        if is_down or error.code == grpc.StatusCode.UNAVAILABLE:
+            self.endpoints.suspect(endpoint, is_down=is_down)
         return error
 
     def release(self, attempt: Attempt[Channel]) -> bool:

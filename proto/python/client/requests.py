@@ -1,5 +1,6 @@
 """Builds request messages from a method's arguments."""
 
+import time
 from collections.abc import MutableSequence
 from datetime import datetime, timedelta
 from functools import cache
@@ -54,7 +55,15 @@ def replace_field(message: Message, name: str, value: object) -> None:
 
 def convert_time(value: object) -> object:
     """Converts a `datetime` or `timedelta` to a message, which constructors in older protobuf versions do not do."""
+    if isinstance(value, dict):
+        return {name: convert_time(each) for name, each in value.items()}
     if isinstance(value, datetime):
+        # Python reads a time without a zone as local time, and protobuf as UTC. Only on UTC do they always agree.
+        if value.utcoffset() is None and (time.timezone or time.altzone):
+            raise ValueError(
+                "this datetime has no time zone, and the machine is not on UTC. Use datetime.now(timezone.utc), or "
+                "add .astimezone() to a local time, or .replace(tzinfo=timezone.utc) to one in UTC"
+            )
         timestamp = Timestamp()
         timestamp.FromDatetime(value)
         return timestamp

@@ -1,4 +1,4 @@
-// Makes calls for `test_rooms.py`: `calls_node.mjs ADDRESSES`. Each line of input is a method and its request, in JSON.
+// Makes calls for `relayed.py`: `calls_node.mjs ADDRESSES`. Each line of input is a method and its request, in JSON.
 //
 // For each, it prints "ok" or the message of the first error, which ends the call.
 

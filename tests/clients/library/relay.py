@@ -7,6 +7,7 @@ from typing import Any
 
 import grpc
 import razz.dealer.v1 as razz
+from scripted import Refusal, refuse
 
 
 class Relay:
@@ -14,6 +15,8 @@ class Relay:
         self.info = info
         # The name of each method that was called, except for health checks.
         self.calls: list[str] = []
+        # If set, this ends every call but `GetServerInfo`, also a health check.
+        self.refusal: Refusal | None = None
         self._channel = grpc.insecure_channel(dealer, razz.channel_options(dealer))
         handlers: list[Any] = [self]
         self._server = grpc.server(ThreadPoolExecutor(16), handlers)
@@ -33,6 +36,8 @@ class Relay:
         if path.endswith("/GetServerInfo"):
             yield self.info.SerializeToString()
             return
+        if self.refusal:
+            refuse(context, *self.refusal)
 
         call: Any = self._channel.unary_stream(path, bytes, bytes)(request)
         context.add_callback(call.cancel)
