@@ -154,6 +154,7 @@ impl PageContext {
             CallerRole::Operator => Some(Role::Operator),
             CallerRole::Cashier => Some(Role::Cashier),
             CallerRole::TableManager => Some(Role::TableManager),
+            CallerRole::Reader => Some(Role::Reader),
             CallerRole::Unspecified => None,
         })
     }

@@ -9,11 +9,12 @@ use Kind::{
 };
 
 use crate::identity::Role;
-use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
+use crate::identity::Role::{Auditor, Cashier, Operator, Platform, Player, Reader, TableManager};
 
-const ALL_ROLES: &[Role] = &[Platform, Player, Cashier, Auditor, Operator, TableManager];
-const STAFF: &[Role] = &[Platform, Auditor, Operator, TableManager];
-const READERS: &[Role] = &[Platform, Player, Auditor, Operator, TableManager];
+const ALL_ROLES: &[Role] = &[Platform, Player, Cashier, Auditor, Operator, TableManager, Reader];
+const ANALYSTS: &[Role] = &[Platform, Auditor, Operator, TableManager, Reader];
+const BOOKKEEPERS: &[Role] = &[Platform, Cashier, Auditor, Operator, TableManager, Reader];
+const VIEWERS: &[Role] = &[Platform, Player, Auditor, Operator, TableManager, Reader];
 const MANAGERS: &[Role] = &[Platform, TableManager];
 
 /// The methods of the package `razz.dealer.v1`.
@@ -25,36 +26,36 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("AuditService/Reconcile", ReportStream, &[Auditor, Operator]),
     ("DealerService/Act", Unary, &[Platform, Player]),
     ("DealerService/Deal", Unary, MANAGERS),
-    ("DealerService/GetHand", Read, READERS),
+    ("DealerService/GetHand", Read, VIEWERS),
     ("DealerService/Settle", Unary, MANAGERS),
     ("DealerService/VoidHand", Unary, &[Operator]),
     ("FairnessService/Cut", Unary, &[Platform, Player]),
-    ("FairnessService/GetCardProofs", Read, READERS),
+    ("FairnessService/GetCardProofs", Read, VIEWERS),
     ("FairnessService/PledgeCut", Unary, &[Platform, Player]),
     ("FairnessService/SetCardKey", Unary, &[Platform, Player]),
-    ("HistoryService/ExportHands", Export, READERS),
-    ("HistoryService/GetHandHistory", History, READERS),
-    ("HistoryService/ListHands", List, READERS),
+    ("HistoryService/ExportHands", Export, VIEWERS),
+    ("HistoryService/GetHandHistory", History, VIEWERS),
+    ("HistoryService/ListHands", List, VIEWERS),
     ("LogService/GetCheckpoint", Read, ALL_ROLES),
-    ("LogService/GetEvidence", List, READERS),
-    ("LogService/WatchLog", Watch, STAFF),
-    ("ReportService/GetBooks", Books, &[Platform, Cashier, Auditor, Operator, TableManager]),
-    ("ReportService/GetPairReport", SlowReport, STAFF),
+    ("LogService/GetEvidence", List, VIEWERS),
+    ("LogService/WatchLog", Watch, ANALYSTS),
+    ("ReportService/GetBooks", Books, BOOKKEEPERS),
+    ("ReportService/GetPairReport", SlowReport, ANALYSTS),
     // Unlike `GetBooks`, this shows the rake of any period, which a cashier may not see.
-    ("ReportService/GetPeriodBooks", Books, STAFF),
-    ("ReportService/GetRakeReport", SlowReport, STAFF),
-    ("ReportService/GetStatement", SlowReport, READERS),
-    ("ReportService/ListBalances", Books, STAFF),
-    ("ReportService/ListQuickLosses", SlowReport, STAFF),
-    ("ReportService/ListResults", SlowReport, STAFF),
-    ("ReportService/ListSessions", SlowReport, READERS),
-    ("ReportService/ListSuspiciousPairs", SlowReport, STAFF),
+    ("ReportService/GetPeriodBooks", Books, ANALYSTS),
+    ("ReportService/GetRakeReport", SlowReport, ANALYSTS),
+    ("ReportService/GetStatement", SlowReport, VIEWERS),
+    ("ReportService/ListBalances", Books, ANALYSTS),
+    ("ReportService/ListQuickLosses", SlowReport, ANALYSTS),
+    ("ReportService/ListResults", SlowReport, ANALYSTS),
+    ("ReportService/ListSessions", SlowReport, VIEWERS),
+    ("ReportService/ListSuspiciousPairs", SlowReport, ANALYSTS),
     ("ReportService/RebuildReports", Unary, &[Operator]),
     ("ServerService/EndLease", Unary, &[Platform, Operator]),
     ("ServerService/GetServerInfo", Read, ALL_ROLES),
     ("ServerService/ListDeckKeys", Unary, &[Operator]),
     ("ServerService/RenewLease", Renewal, &[Platform]),
-    ("StaffService/ListStaffRecords", List, STAFF),
+    ("StaffService/ListStaffRecords", List, &[Platform, Auditor, Operator, TableManager]),
     ("StaffService/PauseTournament", Unary, MANAGERS),
     ("StaffService/ReinstatePlayer", Unary, &[Platform, Operator]),
     ("StaffService/RestoreTokens", Unary, &[Operator]),
@@ -68,9 +69,9 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("TableService/AddChips", Unary, &[Platform, Player, TableManager]),
     ("TableService/CloseTable", Unary, MANAGERS),
     ("TableService/CreateTable", Unary, MANAGERS),
-    ("TableService/GetTable", Read, READERS),
+    ("TableService/GetTable", Read, VIEWERS),
     ("TableService/LeaveSeat", Unary, &[Platform, Player, TableManager]),
-    ("TableService/ListTables", Lobby, READERS),
+    ("TableService/ListTables", Lobby, VIEWERS),
     ("TableService/SetConnected", Unary, &[Platform]),
     ("TableService/SitIn", Unary, &[Platform, Player]),
     ("TableService/SitOut", Unary, &[Platform, Player]),
@@ -79,14 +80,14 @@ const METHODS: &[(&str, Kind, &[Role])] = &[
     ("WalletService/CollectRake", Unary, &[Operator]),
     ("WalletService/Deposit", Unary, &[Cashier]),
     ("WalletService/GetWallet", Read, ALL_ROLES),
-    ("WalletService/ListPayments", List, &[Platform, Cashier, Auditor, Operator, TableManager]),
+    ("WalletService/ListPayments", List, BOOKKEEPERS),
     ("WalletService/ListTransfers", List, ALL_ROLES),
     ("WalletService/ListWallets", List, ALL_ROLES),
     ("WalletService/PayFromHouse", Unary, &[Cashier]),
     // Only an operator may withdraw from the house's wallet, and only a cashier from any other wallet.
     ("WalletService/Withdraw", Unary, &[Cashier, Operator]),
-    ("WatchService/WatchHand", Watch, READERS),
-    ("WatchService/WatchTable", Watch, READERS),
+    ("WatchService/WatchHand", Watch, VIEWERS),
+    ("WatchService/WatchTable", Watch, VIEWERS),
 ];
 
 /// The standard gRPC methods. Health checks need no authentication, because load balancers have no token. Reflection

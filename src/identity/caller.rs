@@ -24,22 +24,23 @@ pub enum Role {
     Cashier,
     /// Staff who run tables. They cannot see hidden cards or act for a player.
     TableManager,
+    /// A platform's ledger or analyst: reads the feed, lists and reports, but no hidden cards or staff records.
+    Reader,
 }
 
 impl Role {
-    /// All roles except [`Role::TableManager`], each with the name that it has in tokens and certificates. That role is
-    /// missing because adding an element would change the array's public type.
-    pub const ALL: [(Role, &str); 5] = [
-        (Role::Platform, "platform"),
-        (Role::Player, "player"),
-        (Role::Auditor, "auditor"),
-        (Role::Operator, "operator"),
-        (Role::Cashier, "cashier"),
-    ];
-
-    /// Returns every role with its name.
+    /// Returns every role with the name that it has in tokens and certificates.
     pub fn every() -> impl Iterator<Item = (Role, &'static str)> {
-        Role::ALL.into_iter().chain([(Role::TableManager, "table-manager")])
+        [
+            (Role::Platform, "platform"),
+            (Role::Player, "player"),
+            (Role::Auditor, "auditor"),
+            (Role::Operator, "operator"),
+            (Role::Cashier, "cashier"),
+            (Role::TableManager, "table-manager"),
+            (Role::Reader, "reader"),
+        ]
+        .into_iter()
     }
 
     /// Looks up a role by name.
@@ -70,7 +71,7 @@ pub struct Caller {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidCaller {
     /// The caller has no role that this service recognises.
-    #[error("the caller has none of the roles platform, player, auditor, operator, cashier and table-manager")]
+    #[error("the caller has none of the roles platform, player, auditor, operator, cashier, table-manager and reader")]
     NoRole,
     /// The role `player` is combined with another role, which could let the player see other players' cards.
     #[error("a caller with the role player cannot have another role")]

@@ -9,6 +9,7 @@ import { commands, EVERYBODY, FORMS, pages, READERS } from "./support/routes.js"
 const MENUS: Record<string, string> = {
   platform: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records",
   "table-manager": "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records",
+  reader: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses",
   cashier: "/ /players /payments",
   auditor: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records /audit",
   operator: "/ /hands /players /results /books /payments /suspicious /suspicious#quick-losses /staff-records /audit",

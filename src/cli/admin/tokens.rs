@@ -44,7 +44,8 @@ pub struct IssueTokenArgs {
     #[arg(long, value_name = "PRIVATE.pem")]
     key: PathBuf,
     /// The caller's role. Repeat the option to grant several roles. A player cannot have any other role. Give
-    /// table-manager to staff, and give platform only to programs, because that role can see all cards.
+    /// table-manager to staff, and reader to a ledger or an analyst. Give platform only to programs, because that role
+    /// can see all cards.
     #[arg(long, value_name = "ROLE", required = true, value_parser = clap::builder::PossibleValuesParser::new(
         Role::every().map(|(_, name)| name)))]
     role: Vec<String>,

@@ -41,6 +41,7 @@ const fn caller_role(role: Role) -> pb::CallerRole {
         Role::Operator => pb::CallerRole::Operator,
         Role::Cashier => pb::CallerRole::Cashier,
         Role::TableManager => pb::CallerRole::TableManager,
+        Role::Reader => pb::CallerRole::Reader,
     }
 }
 

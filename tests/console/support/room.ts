@@ -6,7 +6,7 @@ import { ActionType, type Client, createClient, type GameEvent, type Hand, Rules
 import { Visitor } from "./http.js";
 import { defer, newFolder, PATIENCE_MS, run, Server } from "./process.js";
 
-export const STAFF = ["platform", "cashier", "auditor", "operator", "table-manager"];
+export const STAFF = ["platform", "cashier", "auditor", "operator", "table-manager", "reader"];
 /** Checks, calls and shows, so the hand reaches a showdown. */
 export const CALM = [ActionType.BRING_IN, ActionType.CHECK, ActionType.CALL, ActionType.SHOW];
 export const WILD = [ActionType.RAISE, ActionType.COMPLETE, ActionType.BET, ...CALM];

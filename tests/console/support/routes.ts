@@ -6,7 +6,8 @@ import { type Room, STAFF } from "./room.js";
 
 export const EVERYBODY = [...STAFF, "ann"];
 const MANAGERS = ["platform", "table-manager"];
-const ANALYSTS = [...MANAGERS, "auditor", "operator"];
+const ANALYSTS = [...MANAGERS, "auditor", "operator", "reader"];
+const SUPERVISORS = [...MANAGERS, "auditor", "operator"];
 export const READERS = [...ANALYSTS, "ann"];
 
 export const FORMS: Record<string, string[]> = {
@@ -72,11 +73,11 @@ export function pages({ tableId, handId }: Hand): Record<string, string[]> {
     "/pair.csv?a=ann&b=bob": ANALYSTS,
     "/suspicious.csv": ANALYSTS,
     "/quick-losses.csv": ANALYSTS,
-    "/staff-records.csv": ANALYSTS,
+    "/staff-records.csv": SUPERVISORS,
     "/opened-decks.csv": ["auditor"],
     "/suspicious?from=2020-01-01": ANALYSTS,
     "/audit": ["auditor", "operator"],
-    "/staff-records": ANALYSTS,
+    "/staff-records": SUPERVISORS,
     [`/tables/${tableId}`]: READERS,
     [`/tables/${tableId}/history`]: ["auditor", "operator"],
     [`/table-history.csv?table=${tableId}`]: ["auditor", "operator"],

@@ -1,5 +1,5 @@
-//! Tests promise 3 for table managers: searches the response to every API call for hidden cards, during and after a
-//! hand.
+//! Tests promise 3 for table managers and readers: searches the response to every API call for hidden cards, during and
+//! after a hand.
 
 use std::collections::BTreeSet;
 
@@ -99,7 +99,7 @@ fn has_card(value: &Value, cards: &[String]) -> bool {
 
 #[derive(Default)]
 struct LeakSearch {
-    /// The calls that succeeded for the table manager.
+    /// The calls that succeeded for the table manager or the reader.
     succeeded: BTreeSet<String>,
     /// The calls whose response to a platform contained hidden cards, which shows that the search works.
     with_cards: BTreeSet<String>,
@@ -123,12 +123,14 @@ impl LeakSearch {
             let last_format = if has("format") { 4 } else { 1 };
             for format in 1..=last_format {
                 for as_player in ["", "ann"] {
-                    let response =
-                        call_as(server, Role::TableManager, method, build_request(method, hand, as_player, format))
-                            .await;
-                    self.succeeded.extend(response.is_ok().then(|| method.name().to_owned()));
-                    let seen = response.map_or_else(|status| Value::String(status.message().to_owned()), Value::List);
-                    assert!(!has_card(&seen, &hidden), "{} has one of {hidden:?}", method.name());
+                    for role in [Role::Reader, Role::TableManager] {
+                        let response =
+                            call_as(server, role, method, build_request(method, hand, as_player, format)).await;
+                        self.succeeded.extend(response.is_ok().then(|| method.name().to_owned()));
+                        let seen =
+                            response.map_or_else(|status| Value::String(status.message().to_owned()), Value::List);
+                        assert!(!has_card(&seen, &hidden), "{} has one of {hidden:?} for {role:?}", method.name());
+                    }
                 }
                 if has("as_player")
                     && let Ok(seen) =
@@ -143,7 +145,7 @@ impl LeakSearch {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn table_manager_never_receives_hidden_cards() {
+async fn table_manager_and_reader_never_receive_hidden_cards() {
     let server = AuthServer::start().await;
     let mut hand = server.deal().await;
     let mut search = LeakSearch::default();

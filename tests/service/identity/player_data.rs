@@ -115,7 +115,7 @@ async fn only_auditors_and_operators_see_or_filter_by_the_caller_of_a_payment() 
     let deposit = support::requests::deposit(1, 5);
     server.client(&[Role::Cashier], "bank").await.wallets.deposit(deposit).await.expect("a deposit");
 
-    for role in [Role::Auditor, Role::Operator, Role::Platform, Role::Cashier, Role::TableManager] {
+    for role in [Role::Auditor, Role::Operator, Role::Platform, Role::Cashier, Role::TableManager, Role::Reader] {
         let mut wallets = server.client(&[role], "office").await.wallets;
         let all = wallets.list_payments(pb::ListPaymentsRequest::default()).await.expect("a list").into_inner();
         let by_bank = pb::ListPaymentsRequest { caller_name: "bank".into(), ..Default::default() };

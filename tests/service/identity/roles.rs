@@ -74,6 +74,15 @@ fn allowed_roles_of_each_method_match_its_proto_comment() {
     assert_eq!(table.keys().find(|name| !methods.contains_key(**name)), None, "there is no such method");
 }
 
+#[test]
+fn reader_may_call_only_methods_that_read_and_no_staff_or_audit_method() {
+    for (name, _) in ROLES.iter().filter(|(_, roles)| roles.contains(&Role::Reader)) {
+        let (service, method) = name.split_once('/').expect("a service");
+        assert!(["Get", "List", "Watch", "Export"].iter().any(|verb| method.starts_with(verb)), "{name}");
+        assert!(!["StaffService", "AuditService"].contains(&service), "{name}");
+    }
+}
+
 /// Builds a request in which only the table, hand and player IDs are set. Also returns whether the request has a field
 /// that identifies a player.
 fn build_request(kind: &MessageDescriptor, hand: &str, player: &str) -> (DynamicMessage, bool) {
@@ -155,7 +164,7 @@ fn is_allowed(name: &str, role: Role, names_player: bool, is_own: bool, is_platf
     let may_name = match role {
         Role::Platform => true,
         Role::Player => is_own || !names_player,
-        Role::Auditor | Role::Operator | Role::Cashier | Role::TableManager => !is_platform_only,
+        Role::Auditor | Role::Operator | Role::Cashier | Role::TableManager | Role::Reader => !is_platform_only,
     };
     let needs_two_roles = name == "StaffService/SeizeChips";
     // An operator may withdraw only from the house wallet, which these requests never specify.

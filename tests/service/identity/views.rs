@@ -1,6 +1,6 @@
 //! Tests whose view each role may request, and which roles see who made a request.
 
-use razz_dealer::internal::identity::Role::{Auditor, Cashier, Operator, Platform, Player, TableManager};
+use razz_dealer::internal::identity::Role::{Auditor, Cashier, Operator, Platform, Player, Reader, TableManager};
 use razz_dealer::pb;
 use support::requests::{get_hand, sit_out, void};
 
@@ -25,6 +25,8 @@ async fn only_a_platform_or_the_player_gets_a_players_view() {
         (Operator, "ann", Err(PLATFORM_ONLY)),
         (TableManager, "", Ok(false)),
         (TableManager, "ann", Err(PLATFORM_ONLY)),
+        (Reader, "", Ok(false)),
+        (Reader, "ann", Err(PLATFORM_ONLY)),
         (Cashier, "", Err("and yours is cashier")),
     ] {
         let response = server.client(&[role], "ann").await.dealer.get_hand(get_hand(&hand, as_player)).await;
