@@ -9,11 +9,17 @@ use super::clock::NOW_MICROS;
 use crate::engine::{Lease, Micros};
 use crate::store::interface::{LeaseStore, StoreError};
 use crate::store::shared::lease::{SWAP_LEASE, build_extension, build_lease_query, decode_lease, swap_parameters};
+use crate::world::Stopwatch;
 
 #[async_trait]
 impl LeaseStore for PostgresStore {
     async fn read_lease(&self, _: Micros) -> Result<(Lease, Micros), StoreError> {
-        decode_lease(self.pool.read(|| query_as(build_lease_query(NOW_MICROS))).await?)
+        let round_trip = Stopwatch::start();
+        let (lease, now) = decode_lease(self.pool.read(|| query_as(build_lease_query(NOW_MICROS))).await?)?;
+        // A lapse has the database's time, and a turn has this dealer's estimate of it. If the database's clock was set
+        // back and the estimate was not, the lapse would seem to have ended before the turn began.
+        self.clock.set_from_database_time(now, round_trip);
+        Ok((lease, now))
     }
 
     async fn extend_lease(&self, _: Micros) -> Result<bool, StoreError> {

@@ -6,6 +6,7 @@ use razz_dealer::internal::client::Client;
 use razz_dealer::pb::{self, LeaseStatus};
 use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, command, run};
+use support::database::{self, Database};
 use support::requests::{TABLE, deposit, get_table, settings};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
@@ -48,6 +49,30 @@ async fn nothing_is_dealt_during_a_lapse_until_staff_end_the_lease(db: &TestDb) 
     jobs.abort();
     server.stop().await;
     db.reconcile().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn r40_reading_the_lease_makes_the_dealer_follow_a_clock_that_was_set_back() {
+    let db = TestDb::postgres().await;
+    let TestDb::Postgres(fleet) = &db else { unreachable!() };
+    let url = database::url(&Database::server_url(), None, fleet.database.name());
+    let define_clock = |offset: &str| {
+        format!(
+            "CREATE OR REPLACE FUNCTION public.clock_timestamp() RETURNS timestamptz LANGUAGE sql \
+             AS $$ SELECT true_clock() - interval '{offset}' $$; \
+             GRANT EXECUTE ON FUNCTION public.clock_timestamp() TO PUBLIC"
+        )
+    };
+    database::run(&url, "ALTER FUNCTION pg_catalog.clock_timestamp() RENAME TO true_clock").await;
+    database::run(&url, &define_clock("0")).await;
+    let store = db.store().await;
+    let before = store.now();
+    database::run(&url, &define_clock("1 hour")).await;
+
+    store.parts().lease.read_lease(before).await.expect("the lease");
+
+    assert!(store.now().0 < before.0 - 30 * 60 * 1_000_000);
 }
 
 #[tokio::test(flavor = "multi_thread")]
