@@ -56,7 +56,7 @@ pub(crate) mod internal {
     pub use super::watch::{HandWatch, TableUpdate, TableWatch};
 }
 
-use crate::engine::Micros;
+use crate::engine::{Interruptions, Micros};
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
 use crate::reports::Reports;
@@ -172,9 +172,9 @@ impl Dealer {
         self.state.now()
     }
 
-    /// Whether play is stopped, as this dealer last read it.
-    pub(crate) fn is_play_stopped(&self) -> bool {
-        self.state.play.last_read().is_stopped()
+    /// Returns the stop of play and the lapse of the lease, as this dealer last read them.
+    pub(crate) fn interruptions(&self) -> Interruptions {
+        self.state.interruptions()
     }
 
     /// Returns the size of the table cache.

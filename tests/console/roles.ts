@@ -29,6 +29,7 @@ test("each role gets its pages, is offered its forms, and finds no link that it 
   await room.api.renewLease();
   const owner = await room.visitor("owner");
   await eventually(async () => assert.match(await owner.page(`/tables/${hand.tableId}`), /has not renewed its lease/));
+  assert.match(await (await room.visitor("ann")).page(`/tables/${hand.tableId}`), /Clocks are paused/);
   const duringLapse: Record<string, string[]> = {};
   for (const name of EVERYBODY) {
     duringLapse[name] = all(await (await room.visitor(name)).page("/"), /href="(\/do\/end-lease[^"#]*)/g);

@@ -23,7 +23,8 @@ pub fn render_table(
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let seat_count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
-    let time_to_act_ms = table.settings.as_ref().and_then(|settings| settings.time_to_act).map_or(0, format::millis);
+    let time_to_act = table.settings.as_ref().and_then(|settings| settings.time_to_act);
+    let time_to_act_ms = (!table.lease_lapsed).then(|| time_to_act.map_or(0, format::millis));
 
     let mut seats = Vec::new();
     for number in 1..=8 {
@@ -73,6 +74,7 @@ pub fn render_hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: 
         number: dealt.seat,
         dealt: Some(dealt),
         shows_id,
+        time_to_act_ms: Some(0),
         ..SeatView::default()
     });
     render_felt(&seats.collect::<Vec<_>>(), Some(hand), actions, own, &render_table_centre(hand, own))
@@ -99,7 +101,8 @@ struct SeatView<'a> {
     shows_id: bool,
     /// Whether the table is live. A live table hides folded cards, because players must remember them.
     is_live: bool,
-    time_to_act_ms: i64,
+    /// `None` if no clock is running, as during a lapse of the lease.
+    time_to_act_ms: Option<i64>,
     button: Option<Markup>,
 }
 
@@ -232,8 +235,8 @@ fn render_visible_cards(seat: &SeatView<'_>, hand: Option<&pb::Hand>) -> Option<
 }
 
 /// Renders the time left as text, and as a bar that `clocks.js` drains. The deadline identifies the turn.
-fn turn_timer(turn: &pb::Turn, time_to_act_ms: i64) -> Markup {
-    let Some(left) = turn.time_left else { return html! {} };
+fn turn_timer(turn: &pb::Turn, time_to_act_ms: Option<i64>) -> Markup {
+    let Some((left, time_to_act_ms)) = turn.time_left.zip(time_to_act_ms) else { return html! {} };
     let full_ms = time_to_act_ms + turn.time_bank.map_or(0, format::millis);
 
     html! { " " (countdown(format::millis(left))) span.drain data-full-ms=(full_ms) data-turn=[turn.deadline] {} }

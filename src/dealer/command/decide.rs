@@ -254,7 +254,7 @@ fn check_seq_is_current(state: &State, hand: BorrowedHand<'_>, expected: Seq, ol
     if (oldest..=hand.log.tip.seq).contains(&expected) {
         return Ok(());
     }
-    let turn = hand.turn(hand.latest_of.and_then(|table| state.turn_clock(table))).map(Box::new);
+    let turn = hand.turn(hand.latest_of.and_then(|table| state.shown_turn_clock(table))).map(Box::new);
     Err(DealerError::HandChanged { expected: expected.0, latest: hand.log.tip.seq.0, turn })
 }
 

@@ -30,16 +30,18 @@ impl CachedLease {
         (latest.lease, latest.status)
     }
 
-    /// A slow read may replace a later one. That is safe, because each reading is trusted only for its own period.
-    fn update(&self, reading: Reading) {
+    /// Returns whether a lapse has begun or ended. A slow read may replace a later one. That is safe, because each
+    /// reading is trusted only for its own period.
+    fn update(&self, reading: Reading) -> bool {
         let was_lapsed = std::mem::replace(&mut *self.latest.lock(), reading).status.is_stopped();
         match (was_lapsed, reading.status.is_stopped()) {
             (false, true) => tracing::warn!(
                 "the platform's lease has lapsed: clocks wait until it is renewed, or staff run `razz-dealer end-lease`"
             ),
             (true, false) => tracing::info!("clocks no longer wait for the platform's lease"),
-            _ => {}
+            _ => return false,
         }
+        true
     }
 }
 
@@ -49,10 +51,20 @@ impl State {
         Interruptions { stop: self.play.last_read(), lapse: self.lease.last_read().1 }
     }
 
+    /// Returns the time up to which a countdown shows as used at `now`. During a lapse, that is when it began.
+    pub fn countdown_time(&self, now: Micros) -> Micros {
+        match self.lease.last_read().1 {
+            PlayStatus::Stopped(since) => now.min(since),
+            PlayStatus::NeverStopped | PlayStatus::Resumed(_) => now,
+        }
+    }
+
     /// Reads the lease from the store, and caches it. Returns it with the time of the read.
     pub async fn read_lease(&self, now: Micros) -> Result<(Lease, Micros), StoreError> {
         let (lease, at) = self.store.parts().lease.read_lease(now).await?;
-        self.lease.update(Reading { lease, status: lease.status_at(at), at });
+        if self.lease.update(Reading { lease, status: lease.status_at(at), at }) {
+            self.play.notify_watchers();
+        }
         Ok((lease, at))
     }
 

@@ -18,7 +18,8 @@ const MAX_AGE: i64 = 2_000_000;
 pub(crate) struct CachedPlayStatus {
     latest: Mutex<Option<Reading>>,
     reads_begun: AtomicU64,
-    is_stopped: watch::Sender<bool>,
+    /// Notifies watchers when a stop or a lapse begins or ends.
+    changes: watch::Sender<()>,
 }
 
 #[derive(Clone, Copy)]
@@ -35,9 +36,13 @@ impl CachedPlayStatus {
         self.latest.lock().map_or_default(|reading| reading.status)
     }
 
-    /// Returns a receiver that is notified when play is stopped or resumed.
-    pub fn subscribe(&self) -> watch::Receiver<bool> {
-        self.is_stopped.subscribe()
+    /// Returns a receiver that is notified when a stop or a lapse begins or ends.
+    pub fn subscribe(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
+    }
+
+    pub(super) fn notify_watchers(&self) {
+        self.changes.send_replace(());
     }
 
     fn update(&self, reading: Reading) {
@@ -45,15 +50,16 @@ impl CachedPlayStatus {
         if latest.is_some_and(|latest| latest.number > reading.number) {
             return;
         }
-        *latest = Some(reading);
-
-        let is_stopped = reading.status.is_stopped();
-        let has_changed = self.is_stopped.send_if_modified(|was| std::mem::replace(was, is_stopped) != is_stopped);
+        let was_stopped = latest.replace(reading).is_some_and(|before| before.status.is_stopped());
         drop(latest);
 
-        if has_changed && is_stopped {
+        if reading.status.is_stopped() == was_stopped {
+            return;
+        }
+        self.notify_watchers();
+        if reading.status.is_stopped() {
             tracing::warn!("play is stopped: no hand is dealt until staff run `razz-dealer resume-play`");
-        } else if has_changed {
+        } else {
             tracing::info!("play is no longer stopped");
         }
     }

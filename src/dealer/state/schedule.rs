@@ -163,6 +163,11 @@ impl State {
         if table.has_clock() { table.turn_clock(self.now()) } else { None }
     }
 
+    /// Like [`State::turn_clock`], but for a response, in which the time stands still during a lapse.
+    pub fn shown_turn_clock(&self, table: &CachedTable) -> Option<TurnClock> {
+        if table.has_clock() { table.turn_clock(self.countdown_time(self.now())) } else { None }
+    }
+
     /// Returns when this dealer may take over a turn that the store would report too late. The store reports a turn as
     /// overdue only after `reconnect_time`, even if the player is connected and has no such time.
     fn takeover_time(&self, table: &CachedTable) -> Option<Micros> {

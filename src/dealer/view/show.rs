@@ -36,7 +36,7 @@ pub(crate) async fn hand_view(
         Some(deck) => sealed_cards(state, hand, viewer, deck)?,
         None => None,
     };
-    let clock = hand.latest_of.and_then(|table| state.turn_clock(table));
+    let clock = hand.latest_of.and_then(|table| state.shown_turn_clock(table));
     Ok(HandResponse {
         clock,
         sealed,
@@ -62,7 +62,7 @@ pub(crate) async fn delayed_hand_view(
     let delay = i64::from(hand.opening().settings.spectator_delay_ms) * 1000;
     if delay > 0 {
         let began = hand.log.at;
-        let delayed_now = Micros(state.now().0.saturating_sub(delay));
+        let delayed_now = state.countdown_time(Micros(state.now().0.saturating_sub(delay)));
         view.clock = table.table.turn_time_in(&hand, began).map(|time| TurnClock::new(began, time, delayed_now));
     }
     Ok(view)

@@ -85,7 +85,7 @@ pub(super) struct Follower {
     table: TableId,
     subject: StreamSubject,
     receiver: Receiver<Arc<Change>>,
-    is_play_stopped: watch::Receiver<bool>,
+    interruptions: watch::Receiver<()>,
     /// The snapshot up to which changes must be read from the store.
     goal: Option<Arc<CachedTable>>,
     /// Changes received but not yet delivered. For a spectator, they may be waiting for the delay to pass.
@@ -125,7 +125,7 @@ impl Follower {
             table,
             subject,
             receiver,
-            is_play_stopped: state.play.subscribe(),
+            interruptions: state.play.subscribe(),
             goal: None,
             pending: VecDeque::new(),
             hold: (Stopwatch::start(), Duration::ZERO),
@@ -179,7 +179,7 @@ impl Follower {
     }
 
     /// Waits for the next change. Returns `None` when a heartbeat is due, or when a table's watcher must learn that
-    /// play was stopped or resumed. `silent` runs since the last message.
+    /// a stop or a lapse has begun or ended. `silent` runs since the last message.
     ///
     /// # Errors
     /// [`DealerError::TooSlow`] if the watcher falls too far behind, or [`DealerError::Closed`] if it must restart the
@@ -206,7 +206,7 @@ impl Follower {
                     let received = tokio::select! {
                         biased;
                         received = self.receiver.recv() => received,
-                        Ok(()) = self.is_play_stopped.changed(), if watches_table => return Ok(None),
+                        Ok(()) = self.interruptions.changed(), if watches_table => return Ok(None),
                         () = tokio::time::sleep(limit.min(until_heartbeat)) => continue,
                     };
                     self.accept_change(received).await?;

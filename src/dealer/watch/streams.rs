@@ -10,7 +10,7 @@ use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::dealer::state::{BorrowedHand, CachedTable, LoadedHand, TableCursor};
 use crate::dealer::view::{HandResponse, delay, show};
-use crate::engine::{Micros, TableSettings, Viewer};
+use crate::engine::{Interruptions, Micros, TableSettings, Viewer};
 use crate::history::{Events, GameEvent, KnownCards};
 use crate::ledger::{HandId, TableId};
 use crate::record::Tip;
@@ -216,9 +216,9 @@ impl TableWatch {
         &self.changed_settings
     }
 
-    /// Whether play is stopped now. No spectator delay applies, because a stop reveals nothing about a hand.
-    pub(crate) fn is_play_stopped(&self) -> bool {
-        self.follower.state.play.last_read().is_stopped()
+    /// Returns the present stop and lapse. No spectator delay applies, because they reveal nothing about a hand.
+    pub(crate) fn interruptions(&self) -> Interruptions {
+        self.follower.state.interruptions()
     }
 
     /// Waits for the next update. If the table is idle for a while, returns its state without events as a heartbeat.

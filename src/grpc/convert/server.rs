@@ -24,7 +24,7 @@ pub fn server_info(caller: &Caller, dealer: &Dealer, room_id: Option<TreeHash>) 
         caller_roles: caller.roles.iter().map(|role| caller_role(*role).into()).collect(),
         player_id: caller.player.as_ref().map_or_default(ToString::to_string),
         expire_time: caller.expires.map(timestamp),
-        play_stopped: dealer.is_play_stopped(),
+        play_stopped: dealer.interruptions().stop.is_stopped(),
         sandbox: dealer.is_sandbox(),
         lease_status: lease_status.into(),
         lease_renew_time: lease.renewed_at.filter(|at| at.is_in_range()).map(timestamp),

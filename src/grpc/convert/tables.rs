@@ -4,7 +4,8 @@ use super::fields::{BadRequest, invalid_field};
 use super::hand::hand_to_proto;
 use crate::dealer::{DealerError, TableResponse, WalletResponse};
 use crate::engine::{
-    Chips, CurrentLevel, LeaveCause, Micros, PlayerId, PlayerName, Seat, TableCommand, TableState, Tournament,
+    Chips, CurrentLevel, Interruptions, LeaveCause, Micros, PlayerId, PlayerName, Seat, TableCommand, TableState,
+    Tournament,
 };
 use crate::ledger::{Purpose, Seq, TableId, TransferKind};
 use crate::pb;
@@ -40,7 +41,7 @@ pub(super) fn display_name(name: Option<&PlayerName>) -> String {
     name.map_or_default(|name| name.as_str().to_owned())
 }
 
-pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
+pub fn table_to_proto(answer: &TableResponse, interruptions: Interruptions) -> pb::Table {
     let state = &answer.state;
     let occupants = state.seats.iter().filter_map(|(seat, occupant)| Some((seat, occupant.as_ref()?)));
     let view = answer.hand.as_ref().map(|hand| &hand.view);
@@ -72,7 +73,8 @@ pub fn table_to_proto(answer: &TableResponse, play_stopped: bool) -> pb::Table {
         next_hand_number: saturating_i32(answer.next_hand),
         seq: saturating_i32(answer.tip.seq.0),
         record_hash: answer.tip.hash.0.to_vec(),
-        play_stopped,
+        play_stopped: interruptions.stop.is_stopped(),
+        lease_lapsed: interruptions.lapse.is_stopped(),
         terms_changed: view.is_some_and(|view| view.have_terms_changed),
         create_time: Some(timestamp(state.created_at)),
         level: level.map(|(tournament, now)| current_level(tournament, now)),

@@ -74,7 +74,7 @@ impl StaffApi {
         let request = context.staff_request(kind, &table.to_string(), &reason, "");
         let (table, record) =
             run_to_completion(Box::pin(async move { dealer.pause_or_resume(table, &request).await })).await?;
-        Ok((convert::table_to_proto(&table, self.dealer.is_play_stopped()), staff::staff_record_to_proto(record)))
+        Ok((convert::table_to_proto(&table, self.dealer.interruptions()), staff::staff_record_to_proto(record)))
     }
 
     async fn change_play_status(

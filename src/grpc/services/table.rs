@@ -21,7 +21,7 @@ pub(super) struct TableApi(pub Arc<Dealer>);
 
 impl TableApi {
     fn table_to_proto(&self, table: &TableResponse) -> pb::Table {
-        convert::table_to_proto(table, self.0.is_play_stopped())
+        convert::table_to_proto(table, self.0.interruptions())
     }
 
     async fn run_command(

@@ -20,7 +20,7 @@ use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstDecoder;
 
 use crate::dealer::{Dealer, HandUpdate, Presence, TableUpdate};
-use crate::engine::TableSettings;
+use crate::engine::{Interruptions, TableSettings};
 use crate::grpc::convert::{self, ValidateAll};
 use crate::grpc::layers::confirm::EndedByOutage;
 use crate::grpc::layers::connect::frame_header;
@@ -140,10 +140,10 @@ async fn watch_table(dealer: Arc<Dealer>, request: Request<pb::WatchTableRequest
             presence.update(&update.table);
         }
 
-        // Watchers read a shared update at different times, so its cached encoding must not contain a stop.
-        let play_stopped = watch.is_play_stopped();
-        let encode = || encode_table_update(&update, watch.changed_settings(), play_stopped).encode_to_vec();
-        let frame = if play_stopped {
+        // Watchers read a shared update at different times, so its cached encoding must not contain a stop or a lapse.
+        let interruptions = watch.interruptions();
+        let encode = || encode_table_update(&update, watch.changed_settings(), interruptions).encode_to_vec();
+        let frame = if interruptions.combined().is_stopped() {
             add_prefix(&encode())
         } else {
             add_prefix(update.message.get_or_init(|| encode().into()))
@@ -173,7 +173,7 @@ async fn watch_hand(dealer: Arc<Dealer>, request: Request<pb::WatchHandRequest>)
 fn encode_table_update(
     update: &TableUpdate,
     changed_settings: &[[TableSettings; 2]],
-    play_stopped: bool,
+    interruptions: Interruptions,
 ) -> pb::WatchTableResponse {
     let mut events: Vec<_> = update.events.iter().map(|event| convert::event_to_proto(event, &update.known)).collect();
     let changes = events.iter_mut().filter(|event| event.r#type() == pb::GameEventType::SettingsChanged);
@@ -187,7 +187,7 @@ fn encode_table_update(
     let has_hand_events = update.events.iter().any(|event| event.what.is_in_hand());
     let hand = if has_hand_events { update.place.hand } else { None };
     pb::WatchTableResponse {
-        table: Some(convert::table_to_proto(&update.table, play_stopped)),
+        table: Some(convert::table_to_proto(&update.table, interruptions)),
         events,
         resume_token: convert::encode_table_cursor(update.table.id, &update.place),
         events_hand_id: hand.map_or_default(|id| id.to_string()),

@@ -10,7 +10,7 @@ use support::database::{self, Database};
 use support::requests::{TABLE, deposit, get_table, settings};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
-use support::wait::eventually;
+use support::wait::{WithTimeout, eventually};
 use tokio::task::{JoinSet, block_in_place};
 
 support::on_both_stores!(nothing_is_dealt_during_a_lapse_until_staff_end_the_lease: slow);
@@ -40,11 +40,17 @@ async fn nothing_is_dealt_during_a_lapse_until_staff_end_the_lease(db: &TestDb) 
     server.update_table(automatic, &["deal_after", "time_to_act"]).await;
     server.dealer.do_due().await;
     assert_eq!(server.table().await.hand, None);
+    let request = pb::WatchTableRequest { table_id: TABLE.to_owned(), ..Default::default() };
+    let mut updates = server.client.watch.watch_table(request).await.expect("a stream").into_inner();
+    let mut next_table = async || updates.message().with_timeout("an update").await.expect("read")?.table;
+    assert!(next_table().await.expect("a table").lease_lapsed);
 
     let ended = block_in_place(|| run(&["end-lease", "--connect", &server.address().to_string()]));
     assert_eq!(ended.code, Some(0), "{}", ended.err);
     let info = read_info(&mut server.client).await;
     assert_eq!((info.lease_status(), info.lease_renew_time), (LeaseStatus::None, None));
+    while next_table().await.expect("a table").lease_lapsed {}
+    drop(updates);
     eventually("a hand", async || server.table().await.hand).await;
     jobs.abort();
     server.stop().await;

@@ -56,6 +56,19 @@ async fn r40_player_gets_one_new_turn_and_keeps_the_time_bank_after_a_lapse() {
 }
 
 #[tokio::test]
+async fn shown_time_and_time_bank_stand_still_during_a_lapse() {
+    let mut room = Room::new(with_time_bank(5_000), ONE_DEALER, THREE_PLAYERS).await;
+    room.deal().await;
+    room.dealer(0).renew_lease().await.expect("renewed");
+    let at_start = room.hand().await.clock.expect("a clock");
+
+    room.wait(200_000).await;
+
+    let shown = room.hand().await.clock.expect("a clock");
+    assert_eq!((at_start.left.saturating_sub(shown.left).as_secs(), shown.bank), (3, at_start.bank));
+}
+
+#[tokio::test]
 async fn lapse_rejects_no_call_and_postpones_cuts_and_deals() {
     let mut room =
         Room::new(TableSettings { deal_after_ms: Some(1_000), ..with_cuts() }, ONE_DEALER, THREE_PLAYERS).await;

@@ -28,6 +28,9 @@ pub fn draw(scene: &Scene<'_>, width: usize, height: usize) -> Vec<Line> {
     if scene.table.play_stopped {
         lines.push(Line::new(Style::Warning, super::descriptions::describe_play(true)));
     }
+    if scene.table.lease_lapsed {
+        lines.push(Line::new(Style::Warning, "Clocks are paused, because the platform is not connected."));
+    }
     lines.extend(level::describe_level(scene.table).map(|words| Line::new(Style::Plain, &words)));
 
     let hand = scene.table.hand.as_ref();
@@ -126,7 +129,7 @@ fn draw_turn(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn, age: Duration,
 
     let buttons =
         turn.legal_actions.iter().map(|legal| (" ", Line::new(Style::Bold, &format!("[{}]", button_label(legal)))));
-    let clock = draw_clock(turn, age).map(|clock| ("  ", clock));
+    let clock = draw_clock(turn, if table.lease_lapsed { Duration::ZERO } else { age }).map(|clock| ("  ", clock));
     let mut lines = vec![Line::new(Style::Bold, &name).add(Style::Plain, ":")];
     for (gap, piece) in buttons.chain(clock) {
         // Start a new line if this button or the clock does not fit on the current one.

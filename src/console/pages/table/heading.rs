@@ -19,6 +19,7 @@ pub fn render(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
             p.muted.stakes {
                 span.game { "Razz " } (describe_stakes_in_play(table, settings))
                 @if table.play_stopped && is_open(table) { " " span.tag.warn { "Play is stopped" } }
+                @if table.lease_lapsed && is_open(table) { " " span.tag.warn { "Clocks are paused" } }
                 @if table.closing && hand.is_some() { " " span.tag.warn { "last hand" } }
             }
             p.muted.details {

@@ -42,7 +42,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
             }
         }
         div id="title" { (regions.title) }
-        // No stream reports the end of a lapse, so players would keep seeing a stale notice.
+        // Players only need the tag in the heading. This notice tells staff what to do.
         @if page.player().is_empty() && page.caller.lease_status() == pb::LeaseStatus::Lapsed {
             (staff::lapse_notice(page))
         }
