@@ -277,6 +277,35 @@ tests:
         exp_samples:
           - {labels: '{alertname="RazzLeaseLapsed"}', value: 1}
 
+  - name: time-outs have an alert only if they are many, and a large share of the turns
+    interval: 1m
+    input_series:
+      - series: 'razz_clocks_expired_total{job="razz-dealer", namespace="suffering", outcome="timed_out"}'
+        values: 0+12x10
+      - series: 'rpc_server_call_duration_seconds_count{job="razz-dealer", namespace="suffering",
+          rpc_method="DealerService/Act", rpc_response_status_code="OK"}'
+        values: 0+88x10
+      - series: 'razz_clocks_expired_total{job="razz-dealer", namespace="nobody-acts", outcome="timed_out"}'
+        values: 0+12x10
+      - series: 'razz_clocks_expired_total{job="razz-dealer", namespace="busy", outcome="timed_out"}'
+        values: 0+90x10
+      - series: 'rpc_server_call_duration_seconds_count{job="razz-dealer", namespace="busy",
+          rpc_method="DealerService/Act", rpc_response_status_code="OK"}'
+        values: 0+910x10
+      - series: 'razz_clocks_expired_total{job="razz-dealer", namespace="small", outcome="timed_out"}'
+        values: 0+6x10
+      - series: 'rpc_server_call_duration_seconds_count{job="razz-dealer", namespace="small",
+          rpc_method="DealerService/Act", rpc_response_status_code="OK"}'
+        values: 0+6x10
+      - series: 'razz_clocks_expired_total{job="razz-dealer", namespace="small", outcome="restarted"}'
+        values: 0+100x10
+    promql_expr_test:
+      - expr: count by (namespace) (ALERTS{alertstate="firing", alertname="RazzPlayersTimeOut"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{namespace="suffering"}', value: 1}
+          - {labels: '{namespace="nobody-acts"}', value: 1}
+
   - name: a webhook that stays behind has one alert
     interval: 1m
     input_series:

@@ -65,6 +65,20 @@ groups:
           summary: The platform has stopped renewing its lease. All clocks wait for it.
           runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzleaselapsed
 
+      # After two missed turns, the dealer no longer waits for a player. So the surge is short, and this has no `for`.
+      - alert: RazzPlayersTimeOut
+        expr: |
+          sum by (namespace) (increase(razz_clocks_expired_total{job="razz-dealer", outcome="timed_out"}[3m]))
+          / sum by (namespace) (
+            increase(razz_clocks_expired_total{job="razz-dealer", outcome="timed_out"}[3m])
+            or increase(rpc_server_call_duration_seconds_count{
+              job="razz-dealer", rpc_method=~".*DealerService/Act", rpc_response_status_code="OK"}[3m])) > 0.1
+          and sum by (namespace) (increase(razz_clocks_expired_total{job="razz-dealer", outcome="timed_out"}[3m])) > 20
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of all turns time out. Players may be unable to act.'
+          runbook_url: http://127.0.0.1:3000/public/alerts.txt#razzplayerstimeout
+
       - alert: RazzCallsFail
         expr: |
           sum by (namespace) (rate(rpc_server_call_duration_seconds_count{

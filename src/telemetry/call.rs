@@ -57,7 +57,8 @@ pub struct Call {
     pub(crate) kind: CallKind,
     pub(crate) peer: Option<PeerAddress>,
     /// Whether the response's body has begun.
-    pub(crate) has_responded: bool,
+    has_responded: bool,
+    open_stream: Option<metrics::OpenStream>,
     /// The trace of the call's span if that is sampled, and otherwise the caller's.
     trace_id: Option<TraceId>,
     stopwatch: Stopwatch,
@@ -150,6 +151,7 @@ impl Call {
             kind: CallKind::Read,
             peer: None,
             has_responded: false,
+            open_stream: None,
             trace_id: sampled.map(SpanContext::trace_id).or_else(|| caller.map(Caller::trace_id)),
             stopwatch,
             timeout,
@@ -171,6 +173,14 @@ impl Call {
                 authority.port_u16().map(|port| KeyValue::new(attribute::SERVER_PORT, i64::from(port))),
             );
         }
+    }
+
+    /// Records that the response's body has begun.
+    pub(crate) fn begin_response(&mut self) {
+        self.has_responded = true;
+        // Reflection is an endless stream too, but watches nothing.
+        let is_watch = self.kind == CallKind::EndlessStream && self.method.starts_with("razz.");
+        self.open_stream = is_watch.then(metrics::OpenStream::count);
     }
 
     /// Runs `work` in the call's context, so that its log lines and details are attributed to the call.

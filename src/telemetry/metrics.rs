@@ -51,6 +51,8 @@ pub struct Gauges {
     /// The number of open hands in the whole database, and the players' chips at those tables. The chip count includes
     /// only the default currency. `None` while the database is not responding.
     pub in_play: Option<(u64, u64)>,
+    /// The number of taken seats at open tables in the whole database. `None` while the database is not responding.
+    pub seats: Option<u64>,
     /// The memory used by cached tables, in bytes.
     pub cache_bytes: u64,
     /// The number of cached tables.
@@ -61,6 +63,24 @@ static IS_READY: AtomicBool = AtomicBool::new(false);
 static IS_HELD: AtomicBool = AtomicBool::new(false);
 static IS_PLAY_STOPPED: AtomicBool = AtomicBool::new(false);
 static HAS_LEASE_LAPSED: AtomicBool = AtomicBool::new(false);
+static OPEN_STREAMS: AtomicU64 = AtomicU64::new(0);
+
+/// Counts as an open stream for as long as it exists.
+#[derive(Debug)]
+pub(super) struct OpenStream(());
+
+impl OpenStream {
+    pub fn count() -> OpenStream {
+        OPEN_STREAMS.fetch_add(1, Ordering::Relaxed);
+        OpenStream(())
+    }
+}
+
+impl Drop for OpenStream {
+    fn drop(&mut self) {
+        OPEN_STREAMS.fetch_sub(1, Ordering::Relaxed);
+    }
+}
 
 impl Gauges {
     pub(crate) fn set_held(is_held: bool) {
@@ -236,6 +256,10 @@ fn register_gauges(meter: &Meter, gauges: &Arc<Mutex<Gauges>>) {
     gauge(metric::HANDS_OPEN, "{hand}", "Open hands in the whole database.", |gauges| Some(gauges.in_play?.0));
     let about = "Players' chips at tables with an open hand, in the whole database. Default currency only.";
     gauge(metric::CHIPS_IN_PLAY, "{chip}", about, |gauges| Some(gauges.in_play?.1));
+    let about = "Taken seats at open tables, in the whole database. A player counts once at each table.";
+    gauge(metric::PLAYERS_SEATED, "{player}", about, |gauges| gauges.seats);
+    let about = "Streams from this dealer that watch a table, a hand or the feed.";
+    gauge(metric::STREAMS_OPEN, "{stream}", about, |_| Some(OPEN_STREAMS.load(Ordering::Relaxed)));
     gauge(metric::CACHE_SIZE, "By", "Memory used by cached tables.", |gauges| Some(gauges.cache_bytes));
     gauge(metric::CACHE_TABLES, "{table}", "Cached tables.", |gauges| Some(gauges.cache_tables));
 

@@ -29,6 +29,8 @@ pub(super) mod metric {
     pub const CONFLICTS: &str = "razz.commit.conflicts";
     pub const HANDS_FINISHED: &str = "razz.hands.finished";
     pub const HANDS_OPEN: &str = "razz.hands.open";
+    pub const PLAYERS_SEATED: &str = "razz.players.seated";
+    pub const STREAMS_OPEN: &str = "razz.streams.open";
     pub const CLOCKS_EXPIRED: &str = "razz.clocks.expired";
     pub const CHIPS_IN_PLAY: &str = "razz.chips.in_play";
     pub const CACHE_SIZE: &str = "razz.cache.size";

@@ -11,9 +11,9 @@ use razz_dealer::internal::ledger::{HandId, Seq, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
-    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, ResealedDeck, Row,
-    SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
-    StoredWallet, TransferQuery,
+    ListedTable, LobbyFilter, OpenHand, Orphan, Parts, PlayTotals, Position, RequestKey, ResealedDeck, Row, SealedDeck,
+    SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet,
+    TransferQuery,
 };
 use tokio::sync::oneshot;
 
@@ -194,7 +194,7 @@ impl Store for SimulatedStore {
         self.read(self.store.idle_tables(after, limit)).await
     }
 
-    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
+    async fn in_play(&self) -> Result<PlayTotals, StoreError> {
         self.read(self.store.in_play()).await
     }
 

@@ -11,8 +11,8 @@ use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq};
 use razz_dealer::internal::store::{
     AuditReads, AuditedHand, CatchUp, Commit, DeckKeys, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords,
-    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, Progress, RequestKey, ResealedDeck,
-    Row, SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
+    ListedTable, LobbyFilter, OpenHand, Orphan, Parts, PlayTotals, Position, Progress, RequestKey, ResealedDeck, Row,
+    SealedDeck, SeenTable, Store, StoreError, StoredDeck, StoredHand, StoredRecord, StoredTable, StoredTransfer,
     StoredWallet, TransferQuery,
 };
 use razz_dealer::internal::world::World;
@@ -245,7 +245,7 @@ impl Store for FaultyStore {
         self.store.idle_tables(after, limit).await
     }
 
-    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
+    async fn in_play(&self) -> Result<PlayTotals, StoreError> {
         self.store.in_play().await
     }
 

@@ -138,6 +138,7 @@ async fn update_gauges(dealer: Arc<Dealer>) {
         let cache = dealer.cache_size();
         set_gauges(Gauges {
             in_play: in_play.map(|in_play| (in_play.hands, in_play.chips)),
+            seats: in_play.map(|in_play| in_play.seats),
             cache_bytes: cache.bytes as u64,
             cache_tables: cache.tables as u64,
         });

@@ -142,7 +142,7 @@ where
             end_call(this.call, status);
         }
         if let Some(call) = this.call {
-            call.has_responded = true;
+            call.begin_response();
         }
         let call = this.call.take();
         Poll::Ready(Ok(response.map(|inner| ObservedBody { call, inner })))

@@ -49,7 +49,7 @@ pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransferScope};
 pub use log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
 pub use parts::Parts;
 pub use stamps::{Instance, Reach, StampStore, Stamps};
-pub use state::{Epoch, LatestHand, OpenHand, OpenHandTotals, Position, SeenTable, StoredHand, StoredTable};
+pub use state::{Epoch, LatestHand, OpenHand, PlayTotals, Position, SeenTable, StoredHand, StoredTable};
 pub use store::Store;
 pub use wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;

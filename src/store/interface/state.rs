@@ -103,11 +103,13 @@ pub struct OpenHand {
     pub idle: Duration,
 }
 
-/// Totals over all open hands in a database.
+/// How much play there is in a database.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct OpenHandTotals {
+pub struct PlayTotals {
     /// The number of open hands.
     pub hands: u64,
     /// The players' chips at tables with an open hand, in minor units. Only the default currency counts.
     pub chips: u64,
+    /// The number of taken seats at open tables.
+    pub seats: u64,
 }

@@ -9,7 +9,7 @@ use super::error::StoreError;
 use super::hand_lists::HandLists;
 use super::lists::{ListedTable, LobbyFilter, TransferQuery};
 use super::parts::Parts;
-use super::state::{Epoch, OpenHand, OpenHandTotals, Position, SeenTable, StoredHand, StoredTable};
+use super::state::{Epoch, OpenHand, PlayTotals, Position, SeenTable, StoredHand, StoredTable};
 use crate::ledger::{HandId, TableId, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq};
 
@@ -91,9 +91,9 @@ pub trait Store: AuditReads + DeckKeys + HandLists {
     #[doc(hidden)]
     async fn idle_tables(&self, after: Option<TableId>, limit: u32) -> Result<Vec<TableId>, StoreError>;
 
-    /// Counts the open hands and the chips at their tables.
+    /// Counts the open hands, the chips at their tables, and the taken seats.
     #[doc(hidden)]
-    async fn in_play(&self) -> Result<OpenHandTotals, StoreError>;
+    async fn in_play(&self) -> Result<PlayTotals, StoreError>;
 
     /// Loads the encrypted deck of a hand.
     #[doc(hidden)]

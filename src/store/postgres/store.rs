@@ -17,8 +17,8 @@ use crate::store::interface::audit::schema::{MissingKey, SchemaAudit, SchemaComp
 use crate::store::interface::hand_lists::{MonthlyPartitions, group_by_hand};
 use crate::store::interface::{
     AuditReads, AuditedHand, Commit, Epoch, HandEnd, HandLists, HandQuery, HandWithRecords, Heartbeat, Link,
-    ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Orphan, Parts, Position, RequestKey, Row, SealedDeck,
-    SeenTable, Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
+    ListedTable, LobbyFilter, OpenHand, Orphan, Parts, PlayTotals, Position, RequestKey, Row, SealedDeck, SeenTable,
+    Store, StoreError, StoredHand, StoredRecord, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
 use crate::store::shared::batch::validate_commit;
 use crate::store::shared::hand_search;
@@ -145,9 +145,9 @@ impl Store for PostgresStore {
         Ok(rows.into_iter().map(|(id,)| TableId(id.into_bytes())).collect())
     }
 
-    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
-        let (hands, chips) = self.pool.read(state::in_play_query).await?.pop().unwrap_or_default();
-        Ok(OpenHandTotals { hands: hands.unsigned_abs(), chips: chips.unsigned_abs() })
+    async fn in_play(&self) -> Result<PlayTotals, StoreError> {
+        let (hands, chips, seats) = self.pool.read(state::in_play_query).await?.pop().unwrap_or_default();
+        Ok(PlayTotals { hands: hands.unsigned_abs(), chips: chips.unsigned_abs(), seats: seats.unsigned_abs() })
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {

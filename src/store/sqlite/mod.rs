@@ -55,8 +55,8 @@ use tokio::sync::{Mutex, mpsc};
 use types::to_integer;
 
 use super::interface::{
-    Commit, Epoch, ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Parts, Position, RequestKey, Row, SealedDeck,
-    Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
+    Commit, Epoch, ListedTable, LobbyFilter, OpenHand, Parts, PlayTotals, Position, RequestKey, Row, SealedDeck, Store,
+    StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet, TransferQuery,
 };
 use super::shared::batch::{PendingCommit, QUEUE_CAPACITY, submit_commit, validate_commit};
 use crate::ledger::{HandId, TableId, WalletKey};
@@ -327,11 +327,14 @@ impl Store for SqliteStore {
         Ok(rows.into_iter().map(|(table,)| table).collect())
     }
 
-    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
-        let sql = "SELECT count(*), coalesce(sum(iif(currency = '', bank - rake, 0)), 0) FROM tables WHERE hand_open";
+    async fn in_play(&self) -> Result<PlayTotals, StoreError> {
+        let sql = "SELECT count(*), coalesce(sum(iif(currency = '', bank - rake, 0)), 0), \
+             (SELECT count(player1) + count(player2) + count(player3) + count(player4) + count(player5) \
+              + count(player6) + count(player7) + count(player8) FROM tables WHERE NOT closed) \
+             FROM tables WHERE hand_open";
         let query = query_as(sql);
-        let row: Option<(u64, u64)> = self.connection.lock().await.fetch_rows(query).await?.pop();
-        Ok(row.map_or_else(OpenHandTotals::default, |(hands, chips)| OpenHandTotals { hands, chips }))
+        let row: Option<(u64, u64, u64)> = self.connection.lock().await.fetch_rows(query).await?.pop();
+        Ok(row.map_or_default(|(hands, chips, seats)| PlayTotals { hands, chips, seats }))
     }
 
     async fn deck(&self, hand: HandId) -> Result<Option<SealedDeck>, StoreError> {

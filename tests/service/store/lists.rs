@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use razz_dealer::internal::engine::{Settings, TableCommand, TableSettings};
 use razz_dealer::internal::ledger::TableId;
-use razz_dealer::internal::store::{Commit, OpenHand, OpenHandTotals, Row};
+use razz_dealer::internal::store::{Commit, OpenHand, PlayTotals, Row};
 use support::model::{Model, chips, settings};
 use support::test_dealer::HOUR_MS;
 
@@ -50,7 +50,7 @@ pub(super) async fn open_hands_are_listed_and_counted(store: SharedStore) {
     models.sort_by_key(|model| model.id);
 
     // Three hands are still open, each between two stacks of 1,000 chips.
-    assert_eq!(store.in_play().await, Ok(OpenHandTotals { hands: 3, chips: 3 * 2 * 1_000 }));
+    assert_eq!(store.in_play().await, Ok(PlayTotals { hands: 3, chips: 3 * 2 * 1_000, seats: 4 * 2 }));
     for limit in 1..=4 {
         let open = read_all_pages(
             limit,

@@ -6,7 +6,7 @@ use razz_dealer::internal::ledger::{HandId, TableId};
 use razz_dealer::internal::record::Tip;
 use razz_dealer::internal::replay::{HandCards, PlayedHand, PlayedTable};
 use razz_dealer::internal::store::{
-    Commit, LobbyFilter, OpenHandTotals, StoreError, StoredHand, TransferQuery, TransferScope,
+    Commit, LobbyFilter, PlayTotals, StoreError, StoredHand, TransferQuery, TransferScope,
 };
 use support::model::{BuildCommit, Model, player, request_key};
 use support::wallet_of;
@@ -29,7 +29,7 @@ pub(super) async fn empty_store_returns_empty_results(store: SharedStore) {
     assert_eq!(store.tables(None, 9).await, Ok(vec![]));
     assert_eq!(store.lobby(&LobbyFilter::default(), None, 9).await, Ok(vec![]));
     assert_eq!(store.open_hands(None, 9).await, Ok(vec![]));
-    assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));
+    assert_eq!(store.in_play().await, Ok(PlayTotals::default()));
     assert_eq!(store.deck(hand).await, Ok(None));
     let (_, wallet) = store.wallet(&wallet_of(&ann)).await.expect("an empty wallet");
     assert_eq!((wallet.key, wallet.tip, wallet.balance), (wallet_of(&ann), Tip::default(), 0));
@@ -156,5 +156,5 @@ pub(super) async fn hand_without_actions_settles_in_one_commit(store: SharedStor
     assert_matches_model(&*store, &model).await;
     // The two records are the deal and the settlement.
     assert_eq!(store.hand(model.hand.expect("a hand").id).await.expect("a hand").records.len(), 2);
-    assert_eq!(store.in_play().await, Ok(OpenHandTotals::default()));
+    assert_eq!(store.in_play().await, Ok(PlayTotals { seats: 2, ..PlayTotals::default() }));
 }

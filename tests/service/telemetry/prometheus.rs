@@ -19,7 +19,7 @@ use tonic_prost::ProstCodec;
 
 use super::{play_out, seat_and_deal};
 
-const METRIC_NAMES: [&str; 15] = [
+const METRIC_NAMES: [&str; 17] = [
     "rpc_server_call_duration_seconds_bucket",
     "razz_refusals_total",
     "razz_commit_batch_size_bucket",
@@ -27,6 +27,8 @@ const METRIC_NAMES: [&str; 15] = [
     "razz_commit_conflicts_total",
     "razz_hands_finished_total",
     "razz_hands_open",
+    "razz_players_seated",
+    "razz_streams_open",
     "razz_clocks_expired_total",
     "razz_chips_in_play",
     "razz_cache_size_bytes",
@@ -123,7 +125,23 @@ async fn gauges_include_open_hands_right_after_restart() {
         metric_value(&metrics, "razz_hands_open", &[]).zip(metric_value(&metrics, "razz_chips_in_play", &[]))
     });
     assert_eq!(levels.await, (1, stacks));
+    assert_eq!(metric_value(&http_request(address, "GET /metrics").await.1, "razz_players_seated", &[]), Some(6));
     assert_eq!(serve.terminate(), Some(0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stream_counts_as_open_until_its_reader_leaves() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let (serve, address) = serve_with_metrics(&folder.path().join("x.db"));
+    let mut client = serve.client().await;
+    let count = async || metric_value(&http_request(address, "GET /metrics").await.1, "razz_streams_open", &[]);
+
+    let feed = client.log.watch_log(razz_dealer::pb::WatchLogRequest::default()).await.expect("a stream");
+    client.watch.watch_table(razz_dealer::pb::WatchTableRequest::default()).await.expect_err("no table");
+    assert_eq!(count().await, Some(1));
+
+    drop(feed);
+    support::wait::eventually("the end of the stream", async || count().await == Some(0)).await;
 }
 
 /// Sends a request that never ends, and waits for the server to time it out. Uses a raw client, because a normal

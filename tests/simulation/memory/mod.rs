@@ -22,8 +22,8 @@ use razz_dealer::audit::AuditResult;
 use razz_dealer::internal::ledger::{HandId, TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, Micros, Seq, Tip};
 use razz_dealer::internal::store::{
-    CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, OpenHand, OpenHandTotals, Parts, Position,
-    Progress, RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
+    CatchUp, Commit, Epoch, Heartbeat, Link, ListedTable, LobbyFilter, OpenHand, Parts, PlayTotals, Position, Progress,
+    RequestKey, Row, SealedDeck, Store, StoreError, StoredHand, StoredTable, StoredTransfer, StoredWallet,
     TransferQuery,
 };
 
@@ -241,14 +241,17 @@ impl Store for MemoryStore {
         Ok(page(rows.map(|(id, _)| *id), limit))
     }
 
-    async fn in_play(&self) -> Result<OpenHandTotals, StoreError> {
+    async fn in_play(&self) -> Result<PlayTotals, StoreError> {
         let data = self.data();
         let open = data.tables.values().filter(|table| table.latest.is_some_and(|latest| latest.is_open));
         let chips =
             |table: &TableRow| table.chips.seats.iter().map(|(_, chips)| chips.units().unsigned_abs()).sum::<u64>();
-        Ok(open.fold(OpenHandTotals::default(), |sum, table| OpenHandTotals {
+        let seats = data.tables.values().filter(|table| !table.is_closed).flat_map(|table| table.players.iter());
+        let seats = seats.filter(|(_, player)| player.is_some()).count() as u64;
+        Ok(open.fold(PlayTotals::default(), |sum, table| PlayTotals {
             hands: sum.hands + 1,
             chips: sum.chips + if table.currency.is_default() { chips(table) } else { 0 },
+            seats,
         }))
     }
 

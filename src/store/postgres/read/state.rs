@@ -178,10 +178,12 @@ pub(crate) fn decode_age(micros: i64) -> Duration {
     u64::try_from(micros).map_or(Duration::MAX, Duration::from_micros)
 }
 
-pub(crate) fn in_play_query() -> TypedQuery<(i64, i64)> {
+pub(crate) fn in_play_query() -> TypedQuery<(i64, i64, i64)> {
     sqlx::query_as(
-        "SELECT count(*), coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8) FILTER (WHERE currency = ''), 0)::bigint \
-         FROM tables WHERE hand_open AND NOT closed",
+        "SELECT count(*) FILTER (WHERE hand_open), \
+         coalesce(sum(s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8) FILTER (WHERE hand_open AND currency = ''), 0)::bigint, \
+         coalesce(sum(num_nonnulls(p1, p2, p3, p4, p5, p6, p7, p8)), 0)::bigint \
+         FROM tables WHERE NOT closed",
     )
 }
 
