@@ -73,12 +73,12 @@ async fn r40_reading_the_lease_makes_the_dealer_follow_a_clock_that_was_set_back
     database::run(&url, "ALTER FUNCTION pg_catalog.clock_timestamp() RENAME TO true_clock").await;
     database::run(&url, &define_clock("0")).await;
     let store = db.store().await;
-    let before = store.now();
+    let before = store.now().expect("the database's time");
     database::run(&url, &define_clock("1 hour")).await;
 
     store.parts().lease.read_lease(before).await.expect("the lease");
 
-    assert!(store.now().0 < before.0 - 30 * 60 * 1_000_000);
+    assert!(store.now().expect("the database's time").0 < before.0 - 30 * 60 * 1_000_000);
 }
 
 #[tokio::test(flavor = "multi_thread")]
