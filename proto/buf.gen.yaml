@@ -3,7 +3,7 @@
 #   cd proto && buf generate --output ..
 #
 # That writes the messages to gen/LANGUAGE. For gRPC stubs, and for Go, install the plugins of your language and
-# uncomment their lines. docs/api/libraries.md lists the packages that the generated code needs.
+# uncomment their lines. docs/api/gateway.md lists the packages that the generated code needs.
 version: v2
 inputs:
   # razz/record is the storage format. Clients do not need it, and some of its files and messages have the same names.

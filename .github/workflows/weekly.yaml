@@ -22,6 +22,7 @@ jobs:
           - sweeps
           - browsers
           - proxies
+          - disturbances
           - patroni
           - liveness
           - server

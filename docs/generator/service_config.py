@@ -26,6 +26,8 @@ IDEMPOTENT = {
     "RenewLease",  # It only stores the time.
     "ScriptHand",  # The script replaces itself.
 }
+# A gateway must see the failure of these calls at once, because it then moves to another dealer (docs/api/gateway.md).
+FAIL_AT_ONCE = {"RenewLease", "WatchHand", "WatchTable"}
 
 
 def is_safe_to_retry(call: Call) -> bool:
@@ -52,6 +54,7 @@ def render(files: list[Json]) -> str:
                 f"docs/generate: clients retry every call, so {call.name} needs a required request_id. "
                 "If it is safe to retry without one, add it to IDEMPOTENT in docs/generator/service_config.py"
             )
+    calls = [call for call in calls if call.name not in FAIL_AT_ONCE]
     short = method_config([call for call in calls if not may_take_long(call)]) | {"timeout": TIMEOUT}
     long = method_config([call for call in calls if may_take_long(call)])
     return format_json({"methodConfig": [short, long]}) + "\n"

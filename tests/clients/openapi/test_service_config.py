@@ -101,12 +101,13 @@ class ServiceConfig(unittest.TestCase):
         # The dealer itself responds with UNAVAILABLE until a checkpoint covers the hand.
         LogServiceStub(channel).GetEvidence(evidence.GetEvidenceRequest(hand_id=hand.hand_id))
 
-    def test_config_names_each_call_once_and_no_stream_has_a_timeout(self):
+    def test_config_names_each_call_but_a_gateways_probes_once_and_no_stream_has_a_timeout(self):
         entries = json.loads(CONFIG)["methodConfig"]
         timeouts = [(".".join(name.values()), entry.get("timeout")) for entry in entries for name in entry["name"]]
         protos = (ROOT / "proto/razz/dealer/v1").glob("*.proto")
         files = (import_module(f"razz.dealer.v1.{proto.stem}_pb2").DESCRIPTOR for proto in protos)
         methods = [method for file in files for service in file.services_by_name.values() for method in service.methods]
+        methods = [method for method in methods if method.name not in ("RenewLease", "WatchHand", "WatchTable")]
         self.assertCountEqual([name for name, _ in timeouts], [method.full_name for method in methods])
         self.assertEqual({dict(timeouts)[method.full_name] for method in methods if method.server_streaming}, {None})
 

@@ -1,11 +1,5 @@
-// Three players play some hands: `go run . [ADDRESS]`. Each sees only their own cards.
-//
-// Before that, generate the code of the contract here, and make this folder a module:
-//
-//	mkdir gen
-//	protoc -I ../../../proto --go_out=gen --go_opt=paths=source_relative --go-grpc_out=gen \
-//		--go-grpc_opt=paths=source_relative $(cd ../../../proto && ls razz/dealer/v1/*.proto)
-//	go mod init play && go mod tidy
+// Plays hands and reads rejections with generated stubs, for the other tests.
+
 package main
 
 import (
@@ -13,7 +7,6 @@ import (
 	"fmt"
 	"log"
 	"math/rand"
-	"os"
 	"strings"
 	"time"
 
@@ -27,10 +20,7 @@ import (
 	razz "play/gen/razz/dealer/v1"
 )
 
-const (
-	hands = 5
-	chips = 10_000
-)
+const chips = 10_000
 
 // repeat repeats a call when the service cannot be reached or the answer is lost. The request_id stays the same, so the
 // service never does anything twice.
@@ -144,32 +134,6 @@ func refusal(err error) refused {
 		}
 	}
 	return found
-}
-
-func main() {
-	address := "127.0.0.1:50051"
-	if len(os.Args) > 1 {
-		address = os.Args[1]
-	}
-	ctx := context.Background()
-	connection := must(connect(address))
-	defer connection.Close()
-
-	g := open(ctx, connection)
-	_, err := g.wallets.Deposit(ctx, &razz.DepositRequest{PlayerId: "ann"})
-	empty := refusal(err)
-	check(empty.info.Reason == "FIELD_INVALID" && len(empty.fields) == 2, empty)
-	for number := int32(1); number <= hands; number++ {
-		fmt.Println(g.play(ctx, number))
-	}
-
-	total := int64(0)
-	for _, player := range g.players {
-		total += must(g.tables.LeaveSeat(ctx, &razz.LeaveSeatRequest{
-			TableId: g.table, PlayerId: player, RequestId: "leave-" + player[:3],
-		})).Wallet.Balance
-	}
-	check(total == chips*int64(len(g.players)), total)
 }
 
 func must[T any](value T, err error) T {
