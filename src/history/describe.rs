@@ -74,7 +74,7 @@ impl GameEvent {
             GameEventKind::LeavesAfterPlay => "will play this hand to its end, and then leave".to_owned(),
             GameEventKind::RanOutOfChips => "has no chips left".to_owned(),
             GameEventKind::ClosesAfterHand => "The table is closing: no new hand begins".to_owned(),
-            GameEventKind::SatOut => "sits out".to_owned(),
+            GameEventKind::SatOut | GameEventKind::SatOutForNewTerms => "sits out".to_owned(),
             GameEventKind::SatIn => "is back".to_owned(),
             GameEventKind::LeavesAfterHand => "will leave after this hand".to_owned(),
             GameEventKind::ConnectionChanged { connected: true } => "has reconnected".to_owned(),

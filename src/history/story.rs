@@ -26,11 +26,20 @@ impl GameEventKind {
     /// Whether the event belongs to a hand rather than to the table.
     pub const fn is_in_hand(&self) -> bool {
         use GameEventKind::{
-            ChipsAdded, ClosesAfterHand, DeckOpened, RanOutOfChips, SatIn, SatOut, SeatLeft, SeatLost, SeatTaken,
-            SettingsChanged, TableClosed,
+            ChipsAdded, ClosesAfterHand, DeckOpened, RanOutOfChips, SatIn, SatOut, SatOutForNewTerms, SeatLeft,
+            SeatLost, SeatTaken, SettingsChanged, TableClosed,
         };
-        let is_about_seat =
-            matches!(self, SeatTaken(_) | ChipsAdded(_) | SeatLeft(_) | SeatLost(..) | SatOut | SatIn | RanOutOfChips);
+        let is_about_seat = matches!(
+            self,
+            SeatTaken(_)
+                | ChipsAdded(_)
+                | SeatLeft(_)
+                | SeatLost(..)
+                | SatOut
+                | SatOutForNewTerms
+                | SatIn
+                | RanOutOfChips
+        );
         !is_about_seat && !matches!(self, DeckOpened(_) | SettingsChanged | ClosesAfterHand | TableClosed)
     }
 }
@@ -124,6 +133,8 @@ pub enum GameEventKind {
     SeatLeft(Chips),
     /// A player began to sit out.
     SatOut,
+    /// The dealer sat a player out, because the table's settings are about to change.
+    SatOutForNewTerms,
     /// A player returned from sitting out.
     SatIn,
     /// A player will leave when the hand ends.

@@ -2,7 +2,7 @@
 
 use super::story::{GameEvent, GameEventKind};
 use crate::engine::{LeaveCause, TableEvent, TableSettings, TableState};
-use crate::record::TableRecord;
+use crate::record::{NEW_TERMS, TableRecord};
 
 /// Game events, with the details that the released [`GameEvent`] has no room for.
 #[derive(Default)]
@@ -43,6 +43,9 @@ fn table_record_to_event(before: Option<&TableState>, record: &TableRecord) -> O
             (Some((*seat, player.clone())), what)
         }
         TableEvent::SatOut { seat, sitting_out: false } => (seat_and_player(*seat), GameEventKind::SatIn),
+        TableEvent::SatOut { seat, .. } if record.origin.request_id.starts_with(NEW_TERMS) => {
+            (seat_and_player(*seat), GameEventKind::SatOutForNewTerms)
+        }
         TableEvent::SatOut { seat, .. } | TableEvent::FoundAbsent { seat, .. } => {
             (seat_and_player(*seat), GameEventKind::SatOut)
         }

@@ -234,6 +234,9 @@ pub(crate) const RECOVER: &str = "recover";
 /// only a valid trace context. Verifiers accept any text in that field, so it needs no new record format.
 pub(crate) const REPEATED: &str = "repeated";
 
+/// How the [`Origin::request_id`] begins when `sit_players_out` has sat a player out.
+pub(crate) const NEW_TERMS: &str = "new terms ";
+
 /// The parsed form of [`Origin::actor`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Actor<'a> {

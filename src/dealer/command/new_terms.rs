@@ -11,6 +11,7 @@ use crate::dealer::state::CachedTable;
 use crate::dealer::view::{TableResponse, show};
 use crate::engine::{Occupant, Rejection, Seat, TableCommand, Viewer};
 use crate::ledger::TableId;
+use crate::record::NEW_TERMS;
 use crate::telemetry;
 
 impl Dealer {
@@ -58,7 +59,7 @@ impl Dealer {
     ) -> Result<(), DealerError> {
         let cached = self.state.snapshot(table).await?;
         let Some((_, occupant)) = active_players(&cached).next() else { return Ok(()) };
-        let context = RequestContext::for_staff(&format!("new terms {}", cached.tip.seq.0), caller);
+        let context = RequestContext::for_staff(&format!("{NEW_TERMS}{}", cached.tip.seq.0), caller);
         let command = TableCommand::SetSittingOut { player: occupant.player.clone(), sitting_out: true };
 
         match locked.execute(Checks::for_rights(Rights::Full), &context, &TableRequest::Table(command)).await {

@@ -48,6 +48,7 @@ pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {
                 (message.hand_number, message.starting_stack) = (saturating_i32(hand), chips_to_i64(stack));
             }
         }
+        GameEventKind::SatOutForNewTerms => message.for_new_terms = true,
         _ => {}
     }
     message
@@ -72,7 +73,7 @@ const fn event_type(what: &GameEventKind) -> Type {
         GameEventKind::SeatTaken(_) => Type::SeatTaken,
         GameEventKind::ChipsAdded(_) => Type::ChipsAdded,
         GameEventKind::SeatLeft(_) | GameEventKind::SeatLost(..) => Type::SeatLeft,
-        GameEventKind::SatOut => Type::SatOut,
+        GameEventKind::SatOut | GameEventKind::SatOutForNewTerms => Type::SatOut,
         GameEventKind::SatIn => Type::SatIn,
         GameEventKind::LeavesAfterHand | GameEventKind::LeavesAfterPlay => Type::LeavesAfterHand,
         GameEventKind::ConnectionChanged { .. } => Type::ConnectionChanged,

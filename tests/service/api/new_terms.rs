@@ -3,9 +3,10 @@
 use razz_dealer::internal::ledger::TableId;
 use razz_dealer::pb;
 use support::errors::assert_error;
-use support::requests::{deal, settings, sit_in, update};
+use support::requests::{deal, settings, sit_in, sit_out, update};
 use support::test_dealer::{TestDb, TestDealer, sealing_key};
 use support::test_server::TestServer;
+use support::wait::WithTimeout;
 
 fn new_rules() -> pb::UpdateTableRequest {
     pb::UpdateTableRequest { sit_players_out: true, ..update(settings(pb::RulesPreset::FullTilt), &["rules"]) }
@@ -33,6 +34,26 @@ async fn players_finish_their_hand_and_are_not_dealt_in_until_they_sit_in() {
     server.client.tables.sit_in(sit_in(2)).await.expect("accepted");
     server.client.tables.update_table(request).await.expect("a retry");
     assert_eq!(sitting_out(&server.table().await), [true, false, true]);
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn only_the_events_of_players_who_were_sat_out_for_new_terms_say_so() {
+    let mut server = TestServer::with_table(pb::RulesPreset::Club, true).await;
+    let request = pb::WatchTableRequest { table_id: support::requests::TABLE.to_owned(), ..Default::default() };
+    let mut updates = server.client.watch.watch_table(request).await.expect("a stream").into_inner();
+
+    server.client.tables.sit_out(sit_out(2)).await.expect("her own wish");
+    server.client.tables.update_table(new_rules()).await.expect("new terms");
+
+    let mut seats = Vec::new();
+    while seats.len() < 3 {
+        let update = updates.message().with_timeout("an update").await.expect("read").expect("an update");
+        let sat_out = update.events.iter().filter(|event| event.r#type() == pb::GameEventType::SatOut);
+        seats.extend(sat_out.map(|event| (event.seat, event.for_new_terms)));
+    }
+    assert_eq!(seats, [(2, false), (1, true), (3, true)]);
+    drop(updates);
     server.stop().await;
 }
 
