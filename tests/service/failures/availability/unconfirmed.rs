@@ -268,6 +268,11 @@ async fn role_without_the_heartbeats_rights_is_warned_and_still_confirms() {
 async fn confirmed_table_is_still_shown_but_without_an_unconfirmed_stop() {
     let room = Room::start().await;
     let mut client = room.dealer.client().await;
+    // The dealer remembers the room's ID only once the feed has its first entry. Until then, it must read the ID.
+    let mut feed = client.log.watch_log(pb::WatchLogRequest::default()).await.expect("the feed").into_inner();
+    while feed.message().with_timeout("an entry").await.expect("read").expect("a message").entries.is_empty() {}
+    drop(feed);
+    client.server.get_server_info(pb::GetServerInfoRequest {}).await.expect("the room's ID");
 
     room.pair.second.crash();
     let cancelling = tokio::spawn(cancel_standby_waits(room.pair.first.url().to_owned()));
