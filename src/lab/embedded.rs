@@ -12,9 +12,8 @@ use crate::dealer::{Dealer, Decks, Limits};
 use crate::fairness::SealingKey;
 use crate::grpc;
 use crate::os::{TEMP_VARIABLE, TempFolder};
+use crate::store::Store;
 use crate::store::sqlite::SqliteStore;
-use crate::store::{Store, StoreError};
-use crate::tlog::hold::Guard;
 use crate::world::World;
 
 /// Creates an empty store in a [`TempFolder`].
@@ -69,12 +68,7 @@ impl Embedded {
     /// Like [`Embedded::start_with_store`], but keeps the reports up to date. Unlike `razz-dealer serve`, this service
     /// must not take over existing tables, because it would encrypt their decks with a key that is lost when the
     /// service stops.
-    ///
-    /// Fails if the room is held, because a caller would otherwise see only a closed port.
     pub(crate) async fn start_with_reports(store: Arc<dyn Store>, world: World) -> anyhow::Result<Embedded> {
-        if let Some(hold) = Guard::new(Arc::clone(&store), None, None).inspect().await? {
-            return Err(StoreError::RoomHeld(hold.to_string()).into());
-        }
         Embedded::serve(store, world, Decks::OsEntropy, Limits::default(), ReportUpdates::InBackground).await
     }
 

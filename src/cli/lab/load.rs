@@ -19,8 +19,9 @@ use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::embedded::{Embedded, temporary_store};
 use crate::lab::load::{Length, Plan, Players, ServiceThreads, WatchPlan, Watchers};
 use crate::os;
-use crate::store::Store;
 use crate::store::postgres::{PostgresSettings, PostgresStore};
+use crate::store::{Store, StoreError};
+use crate::tlog::hold::Guard;
 use crate::world::World;
 
 /// Options of `load`.
@@ -276,6 +277,10 @@ async fn start_embedded_service(args: &LoadArgs, clock: World) -> anyhow::Result
         Some(url) => open_store(url, args).await?,
         None => Arc::new(temporary_store().await?),
     };
+    // A held service closes its port, so the players would only report that nobody answers.
+    if let Some(hold) = Guard::new(Arc::clone(&store), None, None).inspect().await? {
+        return Err(StoreError::RoomHeld(hold.to_string()).into());
+    }
     Embedded::start_with_reports(store, clock).await
 }
 
