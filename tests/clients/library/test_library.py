@@ -10,7 +10,7 @@ import unittest
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from datetime import UTC, datetime
+from datetime import datetime
 from http.client import HTTPConnection
 from threading import Timer
 from time import monotonic, sleep
@@ -113,7 +113,7 @@ class Library(unittest.TestCase):
         self.assertTrue(self.retries)
         self.assertEqual(request.request_id, "")
         client.deposit(request, amount=2, request_id="mine")
-        since = datetime(2020, 1, 1, tzinfo=UTC)
+        since = datetime(2020, 1, 1).astimezone()
         found = list(client.each.list_transfers(player_id=self.player, page_size=7, start_time=since))
         self.assertEqual([each.amount for each in found], [2] + [1] * 40)
         self.assertEqual(found[0].request_id, "mine")
