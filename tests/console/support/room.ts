@@ -83,9 +83,10 @@ export class Room {
     return new Server(this.folder, "console", ...options).consoleUrl();
   }
 
-  /** Staff are named after their role. "owner" has all of these, and "host" all but platform. Others are players. */
+  /** Staff are named after their role. "owner" has all rights, and "host" all but a platform's. Others are players. */
   token(name: string): string {
-    const roles = { owner: STAFF, host: STAFF.slice(1) }[name] ?? [STAFF.includes(name) ? name : "player"];
+    const all = STAFF.filter((role) => role !== "reader");
+    const roles = { owner: all, host: all.slice(1) }[name] ?? [STAFF.includes(name) ? name : "player"];
     const options = [...roles.flatMap((role) => ["--role", role]), "--name", name, "--days", "1"];
     return run(this.folder, "tokens", "issue", "--key", "tokens.pem", ...options);
   }

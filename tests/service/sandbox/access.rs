@@ -69,7 +69,7 @@ async fn script_hand_requires_sandbox_and_platform_role() {
     let ended = sandbox.process.finish(TIMEOUT);
     let denials = ["PERMISSION_DENIED", "UNAUTHENTICATED"]
         .map(|status| ended.err.matches(&format!("status=\"{status}\"")).count());
-    assert_eq!((ended.code, denials, ended.err.lines().count()), (Some(0), [5, 1], 6), "{}", ended.err);
+    assert_eq!((ended.code, denials, ended.err.lines().count()), (Some(0), [6, 1], 7), "{}", ended.err);
 }
 
 async fn query_reflection(address: SocketAddr, query: MessageRequest) -> Option<String> {

@@ -17,7 +17,7 @@ const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
 /// The documented metrics and their units.
-const METRICS: [(&str, &str); 19] = [
+const METRICS: [(&str, &str); 21] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
     ("razz.commit.batch.size", "{command}"),
@@ -33,6 +33,8 @@ const METRICS: [(&str, &str); 19] = [
     ("razz.rake", "{chip}"),
     ("razz.play.stopped", "{stop}"),
     ("razz.lease.lapsed", "{lapse}"),
+    ("razz.players.seated", "{player}"),
+    ("razz.streams.open", "{stream}"),
     ("razz.room.held", "{hold}"),
     ("razz.ready", "{dealer}"),
     ("razz.settlements.failed", "{settlement}"),
