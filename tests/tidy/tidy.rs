@@ -264,7 +264,6 @@ fn size_violations(path: &str, text: &str) -> Vec<(usize, String)> {
         let length = line.chars().count();
         // A string in JSON cannot be wrapped.
         let is_data = path.starts_with("tests/fuzz/inputs/") || path == "docs/api/openapi.json";
-        let is_data = is_data || path == "deploy/grafana/dashboard.json" && line.contains("\"expr\": ");
         let is_free = is_tool_output || is_data || ["lock", "md"].contains(&kind);
         if !is_free && length > LINE_CHARS {
             violations.push((number, format!("{length} characters, at most {LINE_CHARS} are allowed")));
