@@ -34,7 +34,7 @@ class Generate(unittest.TestCase):
         return folder / "gen"
 
     def test_the_command_is_the_documented_one(self) -> None:
-        for page in ("proto/buf.gen.yaml", "docs/api/libraries.md"):
+        for page in ("proto/buf.gen.yaml", "docs/api/gateway.md"):
             self.assertTrue(f"{COMMAND}\n" in (ROOT / page).read_text(), page)
 
     def test_each_language_gets_the_whole_api_and_no_records(self) -> None:
