@@ -78,6 +78,7 @@ class Room:
     def __init__(self, stack: ExitStack, *, is_behind_proxy: bool) -> None:
         self.stack, self.is_behind_proxy = stack, is_behind_proxy
         self.database = f"room_{uuid4().hex}"
+        self.key_file = "deck.key"
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
 
         run("ip", "link", "set", "lo", "up")
@@ -112,6 +113,7 @@ class Room:
         is_plain = self.is_behind_proxy and dealer != OWN
         transport = ["--plain-http"] if is_plain else ["--tls-certificate=tls.pem", "--tls-key=tls.key"]
         own = [f"--listen={address_of(dealer)}", f"--database={self.database_url(dealer)}"]
+        own += [f"--key-file={self.key_file}"]
         own += [f"--witness-file=witness-{dealer}", f"--metrics-listen=10.0.0.{dealer}:{METRICS_PORT}"]
         command = [DEALER, "serve", "--config=razz.toml", *own, *transport]
         self.processes[dealer] = self.spawn(f"dealer-{dealer}", command, env={})
@@ -139,6 +141,10 @@ class Room:
     def end(self, dealer: int, how: signal.Signals) -> None:
         self.processes[dealer].send_signal(how)
         self.processes[dealer].wait(PATIENCE_SECONDS)
+
+    def restart(self, dealer: int) -> None:
+        self.end(dealer, signal.SIGTERM)
+        self.start(dealer)
 
     @contextmanager
     def stopped(self, dealer: int, how: signal.Signals = signal.SIGTERM) -> Iterator[None]:
@@ -177,6 +183,19 @@ class Room:
     def without_database(self, dealer: int) -> AbstractContextManager[None]:
         return self.dropping("127.0.0.1", database_port(dealer))
 
+    @contextmanager
+    def without_key(self, dealer: int) -> Iterator[None]:
+        """The others get a new deck key. The dealer still renews the lease, but cannot serve the hands they deal."""
+        run(DEALER, "keys", "new", "both.key")
+        with Path("both.key").open("a") as keys:
+            keys.write(Path(self.key_file).read_text())
+        self.key_file = "both.key"
+
+        for other in {*DISTURBED, OWN} - {dealer}:
+            self.restart(other)
+        yield
+        self.restart(dealer)
+
 
 DISTURBANCES = {
     "stop": Room.stopped,
@@ -185,4 +204,5 @@ DISTURBANCES = {
     "freeze": Room.frozen,
     "drop": Room.unreachable,
     "no-database": Room.without_database,
+    "no-key": Room.without_key,
 }

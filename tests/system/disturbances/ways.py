@@ -17,6 +17,7 @@ WORK = Path(os.environ["CLIENTS_FOLDER"])
 BOTH_DEALERS = ",".join(map(address_of, DISTURBED))
 PYTHON = [sys.executable, "-B", str(HERE / "gateway.py")]
 ALL = tuple(DISTURBANCES)
+ENDINGS, HANGS = ("stop", "restart", "kill"), ("freeze", "drop")
 
 # Each edit replaces a text that occurs exactly once.
 Edits = dict[str, str]
@@ -71,8 +72,8 @@ def with_service_config() -> Edits:
     return {option: f"{option} grpc.WithDefaultServiceConfig(`{(ROOT / 'proto/service-config.json').read_text()}`),"}
 
 
-def without_rule(build: Callable[[Edits], list[str]], edits: Edits) -> Way:
-    return Way(lambda: build(edits), survives=(), fails=("freeze",))
+def without_rule(build: Callable[[Edits], list[str]], edits: Edits, fails: str = "freeze") -> Way:
+    return Way(lambda: build(edits), survives=(), fails=(fails,))
 
 
 WAYS = {
@@ -82,14 +83,15 @@ WAYS = {
     "asyncio": Way(lambda: ["env", "ASYNCIO=1", *PYTHON]),
     "node": Way(node),
     "go-with-service-config": Way(lambda: go(with_service_config())),
-    # With one address, the library cannot choose a dealer.
-    "haproxy": Way(lambda: PYTHON, "haproxy"),
-    "traefik": Way(lambda: PYTHON, "traefik"),
-    # These two leave streams at a dealer that hangs.
-    "caddy": Way(lambda: PYTHON, "caddy", survives=("stop", "restart", "kill", "no-database"), fails=("freeze",)),
-    "nginx": Way(lambda: PYTHON, "nginx", survives=("stop", "restart", "kill"), fails=("freeze",)),
+    # With one address, the library cannot choose a dealer. No proxy avoids one that is ready but lacks a key.
+    "haproxy": Way(lambda: PYTHON, "haproxy", survives=(*ENDINGS, *HANGS, "no-database")),
+    "traefik": Way(lambda: PYTHON, "traefik", survives=(*ENDINGS, *HANGS, "no-database")),
+    "caddy": Way(lambda: PYTHON, "caddy", survives=(*ENDINGS, "no-database"), fails=HANGS),
+    "nginx": Way(lambda: PYTHON, "nginx", survives=ENDINGS, fails=(*HANGS, "no-database")),
     "go-that-stays": without_rule(go, {"next = (next + 1) % len(addresses)": "next = 0"}),
     "go-that-does-not-close": without_rule(go, {"moves them.\n\t\t_ = channel.Close()": ""}),
+    "go-that-only-renews": without_rule(go, {"renewal fails.\n\t\t\t_ = channel.Close()": ""}, "no-key"),
+    "java-that-only-renews": without_rule(java, {"isUnavailable && unavailable == channel": "false"}, "no-key"),
     "java-that-stays": without_rule(java, {"next = (next + 1) % addresses.length": "next = 0"}),
     "java-that-does-not-close": without_rule(java, {"moves them.\n            channel.shutdownNow();": ""}),
 }
