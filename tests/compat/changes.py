@@ -76,6 +76,17 @@ CHANGES = [
         ("*/tokens",),
         {r'("page_token":"[^"_]+"\}\],).*': r'\1{"refused":["INVALID_ARGUMENT","FIELD_INVALID"]}]'},
     ),
+    # A history is a list of lines, except in a stream.
+    Change(
+        "A PHH export states the cap",
+        "0.10.0",
+        ("*/calls", "*/commands", "*/streams"),
+        {
+            r'"(?=_rules = \'full_tilt)': r'"max_completion_betting_or_raising_count = 4\\n","',
+            r'"(?=_rules = \'wsop)': r'"max_completion_betting_or_raising_count = inf\\n","',
+            r"(?<=\\n)(?=_rules = 'full_tilt)": r"max_completion_betting_or_raising_count = 4\\n",
+        },
+    ),
 ]
 
 

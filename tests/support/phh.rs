@@ -122,3 +122,14 @@ pub fn eight_player_hand(seventh: &str) -> String {
         [121, 97, 97, 97, 97, 97, 97, 97]
     )
 }
+
+/// Returns [`ANTE_STEAL`] with this many raises after the completion. The player who faces the last one folds.
+pub fn hand_with_raises(raises: i64) -> String {
+    let wagers = (1..=raises).map(|raise| format!("'p{} cbr {}', ", 1 + raise % 2, 10 + 10 * raise));
+    let (folder, lost) = (2 - raises % 2, 1 + 10 * raises);
+    let stacks = if folder == 1 { [1000 - lost, 1000 + lost] } else { [1000 + lost, 1000 - lost] };
+    ANTE_STEAL
+        .replace("'p2 f'", &format!("{}'p{folder} f'", wagers.collect::<String>()))
+        .replace("[100, 100]", "[1000, 1000]")
+        .replace("[103, 97]", &format!("{stacks:?}"))
+}

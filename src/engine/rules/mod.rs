@@ -188,6 +188,9 @@ pub struct HouseRules {
 }
 
 impl HouseRules {
+    /// The highest `max_raises` that a table can have (R17).
+    pub const MAX_RAISES: u8 = 20;
+
     /// Whether these rules show losing or mucked hands to more people than `old`.
     pub(crate) fn shows_more_than(&self, old: &HouseRules) -> bool {
         let turns_on = |is_on: fn(&HouseRules) -> bool| is_on(self) && !is_on(old);

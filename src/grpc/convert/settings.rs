@@ -18,8 +18,6 @@ use crate::pb::{self, Coded};
 const NAME_MAX: usize = 100;
 /// The maximum duration of any setting, in milliseconds (30 days).
 const MAX_DURATION_MS: u32 = 30 * 24 * 60 * 60 * 1000;
-/// The highest allowed value of `max_raises` (R17).
-const MAX_RAISES: i32 = 20;
 
 /// Parses a table's settings, and checks that all required fields are set.
 pub fn parse_settings(given: Option<&pb::TableSettings>) -> Result<TableSettings, BadRequest> {
@@ -302,7 +300,7 @@ fn parse_rules(given: &pb::HouseRules, preset: Preset, is_tournament: bool) -> R
 fn parse_max_raises(given: i32, default: u8) -> Result<u8, BadRequest> {
     match u8::try_from(given) {
         Ok(0) => Ok(default),
-        Ok(raises) if given <= MAX_RAISES => Ok(raises),
-        _ => Err(invalid_field("settings.rules.max_raises", format!("from 1 to {MAX_RAISES}"))),
+        Ok(raises) if raises <= HouseRules::MAX_RAISES => Ok(raises),
+        _ => Err(invalid_field("settings.rules.max_raises", format!("from 1 to {}", HouseRules::MAX_RAISES))),
     }
 }

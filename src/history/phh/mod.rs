@@ -26,6 +26,7 @@ pub use write::{write, write_table};
 
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
 use fields::Fields;
+use rules::StandardCap;
 
 /// A hand read from a PHH file. Amounts are integers in units of the smallest decimal place that the hand uses, such as
 /// 0.01. Players are indexed from 0, in file order.
@@ -149,6 +150,8 @@ pub struct ParsedHand {
     /// The `ante_trimming_status` field. The dealer always trims antes (R8), so the field only serves to explain why
     /// the replay's result differs from the file's.
     trims_antes: bool,
+    /// The cap that applies if neither the file nor the user names the house rules.
+    cap: StandardCap,
     /// The last street on which the file deals a card.
     street: Street,
     /// Whether the file ends before the last cards are dealt, although several players are still in the hand.
@@ -182,6 +185,7 @@ fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
         winnings: fields.read_winnings(setup.players.len())?,
         file_seats: setup.file_seats,
         trims_antes: setup.trims_antes,
+        cap: StandardCap::read(fields)?,
         street: actions.street,
         lacks_cards: actions.lacks_cards,
         fillers,

@@ -1,5 +1,5 @@
-//! Reads and writes the house rules and the rake as user-defined PHH fields. Other software ignores them, but a replay
-//! needs them.
+//! Reads and writes the house rules and the rake. PHH has a standard field only for the cap, so the others are
+//! user-defined fields, which other software ignores.
 //!
 //! `_rules` specifies a preset. Each rule that differs from the preset has a separate field, named as in the API.
 
@@ -30,11 +30,64 @@ const MUCKED_HANDS: &ValueNames<MuckedHands> =
     &[(MuckedHands::PlayersOfTheHand, "players_of_the_hand"), (MuckedHands::Owner, "owner")];
 const ODD_CHIP: &ValueNames<OddChip> = &[(OddChip::LowestSeat, "lowest_seat"), (OddChip::HighCard, "high_card")];
 
+/// The standard field for the cap (R17). It counts the completion or bet as well as the raises.
+const CAP_FIELD: &str = "max_completion_betting_or_raising_count";
+
+/// The cap of a betting round, as far as the standard field can state it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum StandardCap {
+    Raises(u8),
+    Unlimited,
+}
+
+impl StandardCap {
+    /// The cap of a file without the field.
+    const DEFAULT: StandardCap = StandardCap::Raises(4);
+
+    /// Returns the lowest cap that allows every hand of `rules`. The field cannot depend on the number of players.
+    const fn covering(rules: &HouseRules) -> StandardCap {
+        match rules.heads_up_cap {
+            HeadsUpCap::Always => StandardCap::Raises(rules.max_raises),
+            HeadsUpCap::NotHeadsUp => StandardCap::Unlimited,
+        }
+    }
+
+    /// Returns `rules` with this cap, or with the highest one that a table can have.
+    pub const fn applied_to(self, rules: HouseRules) -> HouseRules {
+        let (max_raises, heads_up_cap) = match self {
+            StandardCap::Raises(raises) => (raises, HeadsUpCap::Always),
+            StandardCap::Unlimited => (HouseRules::MAX_RAISES, HeadsUpCap::NotHeadsUp),
+        };
+        HouseRules { max_raises, heads_up_cap, ..rules }
+    }
+
+    pub(super) fn read(fields: &Fields<'_>) -> LineResult<StandardCap> {
+        let Some(field) = fields.find_field(CAP_FIELD)? else { return Ok(StandardCap::DEFAULT) };
+        match (field.value.as_integer(), field.value.as_float()) {
+            (Some(count @ 2..), _) => {
+                Ok(StandardCap::Raises(u8::try_from(count - 1).unwrap_or(u8::MAX).min(HouseRules::MAX_RAISES)))
+            }
+            (_, Some(f64::INFINITY)) => Ok(StandardCap::Unlimited),
+            _ => Err(field.value_error("a whole number of at least 2, which counts the bet and its raises, or inf")),
+        }
+    }
+
+    /// Returns the line of the field, unless the cap is the default.
+    fn write(self) -> Option<String> {
+        match self {
+            StandardCap::DEFAULT => None,
+            StandardCap::Raises(raises) => Some(format!("{CAP_FIELD} = {}", u32::from(raises) + 1)),
+            StandardCap::Unlimited => Some(format!("{CAP_FIELD} = inf")),
+        }
+    }
+}
+
 /// Writes the rules and the rake of a hand.
 pub fn write_house_rules(hand: &Hand) -> String {
     let rules = hand.rules();
     let usual = hand.rules().preset.rules();
-    let mut lines = vec![format!("_rules = '{}'", rules.preset.name())];
+    let mut lines = Vec::from_iter(StandardCap::covering(rules).write());
+    lines.push(format!("_rules = '{}'", rules.preset.name()));
 
     let mut add = |name: &str, value: String, usual: String| {
         if value != usual {
@@ -95,7 +148,7 @@ pub fn read_house_rules(fields: &Fields<'_>) -> LineResult<Option<HouseRules>> {
     read_bool(fields, "_fold_without_bet", &mut rules.fold_without_bet)?;
     if let Some(field) = fields.find_field("_max_raises")? {
         let raises = field.value.as_integer().and_then(|raises| u8::try_from(raises).ok());
-        let raises = raises.filter(|raises| (1..=20).contains(raises));
+        let raises = raises.filter(|raises| (1..=HouseRules::MAX_RAISES).contains(raises));
         rules.max_raises = raises.ok_or_else(|| field.value_error("1 to 20 (R17)"))?;
     }
     read_enum(fields, "_heads_up_cap", HEADS_UP_CAP, &mut rules.heads_up_cap)?;

@@ -14,8 +14,7 @@ pub enum ReplayError {
     Service(anyhow::Error),
 }
 
-/// Plays a hand in the engine, and then again through `service` if one is given. The service's default rules must match
-/// `fallback`.
+/// Plays a hand in the engine, and then again through `service` if one is given.
 ///
 /// # Errors
 /// If the recorded hand breaks the rules, or the service fails.
@@ -44,7 +43,7 @@ async fn replay_through_service(
     hand: &RecordedHand,
     game: &Game,
 ) -> Result<Option<String>, CallError> {
-    let (mut table, mut view) = service.deal(hand).await?;
+    let (mut table, mut view) = service.deal(hand, game.hand.rules()).await?;
     for turn in &game.turns {
         if view.legal != turn.legal {
             return Ok(describe_mismatch("the legal actions", &view.legal, &turn.legal));

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use crate::client::{CallError, Client, view_of};
 use crate::dealer::{Decks, Limits};
-use crate::engine::{Action, Deck, Event, Preset, Seat, View};
+use crate::engine::{Action, Deck, Event, HouseRules, Seat, View};
 use crate::history::phh::{RecordedHand, RecordedRake};
 use crate::lab::embedded::Embedded;
 use crate::ledger::HandId;
@@ -26,8 +26,6 @@ pub struct Service {
     client: Client,
     /// The deck of the next deal. Only one hand is played at a time.
     deck: Arc<Mutex<Option<Deck>>>,
-    /// The rules for hands that do not specify any.
-    default_rules: Preset,
     /// The number of tables created so far.
     tables: u32,
 }
@@ -44,18 +42,18 @@ pub struct Table<'a> {
 }
 
 impl Service {
-    /// Starts the service. Hands that do not specify rules are played with `default_rules`.
+    /// Starts the service.
     ///
     /// # Errors
     /// If the service cannot be started.
-    pub async fn start(default_rules: Preset) -> anyhow::Result<Service> {
+    pub async fn start() -> anyhow::Result<Service> {
         let deck: Arc<Mutex<Option<Deck>>> = Arc::default();
         let shared = Arc::clone(&deck);
         let scripted = Decks::Scripted(Arc::new(move |_, _| shared.lock().clone()));
         let limits = Limits { cache_bytes: CACHE_BYTES, ..Limits::default() };
         let embedded = Embedded::start_with_limits(World::system(), scripted, limits).await?;
         let client = Client::connect(embedded.addr()).await?;
-        Ok(Service { embedded, client, deck, default_rules, tables: 0 })
+        Ok(Service { embedded, client, deck, tables: 0 })
     }
 
     /// Stops the service.
@@ -72,7 +70,7 @@ impl Service {
     ///
     /// # Errors
     /// If the service refuses a request or fails.
-    pub async fn deal(&mut self, hand: &RecordedHand) -> Result<(Table<'_>, View), CallError> {
+    pub async fn deal(&mut self, hand: &RecordedHand, rules: &HouseRules) -> Result<(Table<'_>, View), CallError> {
         self.tables += 1;
         let id = Uuid::from_u128(u128::from(self.tables));
         *self.deck.lock() = Some(hand.deck.clone());
@@ -82,7 +80,7 @@ impl Service {
 
         let settings = pb::TableSettings {
             stakes: Some(pb::Stakes { small_bet: hand.small_bet, ante: Some(hand.ante), bring_in: hand.bring_in }),
-            rules: Some(pb::house_rules(&hand.rules.unwrap_or(self.default_rules.rules()))),
+            rules: Some(pb::house_rules(rules)),
             rake: Some(hand.rake.map_or(pb::Rake { none: true, ..pb::Rake::default() }, encode_rake)),
             // Delay automatic settlement, so that the stacks can be compared both before and after it.
             settle_after: Some(prost_types::Duration { seconds: 3600, nanos: 0 }),

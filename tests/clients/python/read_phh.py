@@ -7,7 +7,7 @@ These differences are known:
 
 - rake: the fields for it are our own, so PokerKit takes none. The winners then have more, by the rake.
 - odd chips: under some house rules, other winners get the chips that cannot be split.
-- raises: PokerKit allows a bet and three raises in a round. Some house rules allow more.
+- raises: PokerKit 0.7.7 ignores the field for the cap, and allows a bet and three raises in a round.
 - bring-in: it does not know that the opener may fold, or that clubs may rank highest.
 - short all-in: somebody bets or brings in with less than the full amount. PokerKit has other rules for who may raise
   then, and the others only match a short bring-in.
@@ -95,6 +95,8 @@ def main() -> None:
     # PokerKit warns of fields that it does not know. A fold where checking is free is only unwise.
     warnings.simplefilter("error")
     warnings.filterwarnings("ignore", "There is no reason for this player to fold")
+    # The field is part of PHH 0.0.3, which is newer than PokerKit 0.7.7.
+    warnings.filterwarnings("ignore", ".*'max_completion_betting_or_raising_count'")
     ends, unknown = Counter[str](), 0
     for (name, hand), history in zip(tomllib.loads(text).items(), HandHistory.loads_all(text)):
         end = compare(hand, history)

@@ -11,7 +11,7 @@ use tokio::runtime::Runtime;
 /// A service that all inputs share. It plays one hand at a time.
 static SERVICE: LazyLock<(Runtime, Mutex<Service>)> = LazyLock::new(|| {
     let runtime = Runtime::new().expect("a runtime");
-    let service = runtime.block_on(Service::start(Preset::Pokerstars)).expect("a service");
+    let service = runtime.block_on(Service::start()).expect("a service");
     (runtime, Mutex::new(service))
 });
 

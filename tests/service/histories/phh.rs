@@ -4,11 +4,13 @@ use std::fmt::Write;
 
 use razz_dealer::internal::engine::Preset;
 use razz_dealer::internal::history::EndedHand;
-use razz_dealer::internal::history::phh::play::{ComparedStacks, FallbackRules};
+use razz_dealer::internal::history::phh::play::{ComparedStacks, FallbackRules, replay};
 use razz_dealer::internal::history::phh::{self, RecordedHand};
 use razz_dealer::internal::lab::playback::{Service, replay_parsed_hand};
 use support::engine_hands::{SEED, export_sample_size, play_recorded, random_hands};
-use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, parse_hand, recorded_hand};
+use support::phh::{
+    ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, hand_with_raises, parse_hand, recorded_hand,
+};
 
 /// Exports a hand and replays it through the real service. Returns a description of any difference.
 async fn replay_difference(service: &mut Service, ended: &EndedHand) -> Option<String> {
@@ -29,8 +31,7 @@ async fn replay_difference(service: &mut Service, ended: &EndedHand) -> Option<S
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs an optimised build: tests/run"]
 async fn random_hands_replay_identically_through_service() {
-    // The preset applies only to hands that specify no rules, and all of these hands specify theirs.
-    let mut service = Service::start(Preset::Romanian).await.expect("a service");
+    let mut service = Service::start().await.expect("a service");
     let mut replayed = 0;
     let count = export_sample_size(100);
 
@@ -41,6 +42,27 @@ async fn random_hands_replay_identically_through_service() {
 
     assert_eq!(replayed, count);
     service.shut_down().await.expect("no failure");
+}
+
+/// Other software ignores `_rules`, so the standard field alone must allow each raise that was made.
+#[test]
+fn standard_field_of_an_export_states_the_cap() {
+    let cases = [
+        ("'pokerstars'", 3, Some("4")),
+        ("'pokerstars'\n_max_raises = 4", 4, None),
+        ("'pokerstars'\n_max_raises = 20", 20, Some("21")),
+        ("'wsop'", 30, Some("inf")),
+    ];
+    for (rules, raises, count) in cases {
+        let hand = recorded_hand(&format!("{}_rules = {rules}\n", hand_with_raises(raises)));
+        let written = phh::write(&play_recorded(&hand, Preset::Pokerstars).ended, None).expect("it was settled");
+
+        let standard: String = written.split_inclusive('\n').filter(|line| !line.starts_with('_')).collect();
+        let field = standard.lines().find_map(|line| line.strip_prefix("max_completion_betting_or_raising_count = "));
+        assert_eq!(field, count, "{written}");
+        let replayed = replay(&parse_hand(&standard).expect("a hand"), FallbackRules::Guessed(Preset::Pokerstars));
+        assert_eq!(replayed.expect("a legal hand").difference, None, "{written}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -71,7 +93,7 @@ async fn recorded_hands_are_unchanged_by_export_and_replay() {
 /// Checks that each hand is unchanged by an export and a replay. Returns all exports as the text of one file.
 async fn assert_export_round_trip(texts: Vec<String>) -> String {
     let mut exports = String::new();
-    let mut service = Service::start(Preset::Romanian).await.expect("a service");
+    let mut service = Service::start().await.expect("a service");
 
     for (index, text) in (1..).zip(texts) {
         let hand = recorded_hand(&text);

@@ -17,8 +17,8 @@ use crate::lab::playback::{ReplayError, Service, replay_parsed_hand};
 /// Options of `replay`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-Reads PHH (Poker Hand History, variant FR), but not the text formats of poker sites. Each hand is dealt and played as
-recorded, and the outcome is compared with the file's finishing_stacks and winnings.
+Reads PHH 0.0.3 (Poker Hand History, variant FR), but not the text formats of poker sites. Each hand is dealt and played
+as recorded, and the outcome is compared with the file's finishing_stacks and winnings.
 
 Prints one line for each hand, with any text from the file escaped:
 * ok: the hand ends as recorded. Anything that could not be compared is noted in parentheses.
@@ -26,8 +26,8 @@ Prints one line for each hand, with any text from the file escaped:
 * skipped: the hand is from another game. A file without any Razz hand is an error.
 * A difference in the stacks, the winnings, the rake or the showdown.
 * An error with its line number, if the hand cannot be read or breaks the rules.
-With --json, the fields unfinished, rake and skipped appear where they apply. ok is null for a skipped hand, and stack
-is null if it is unknown.
+With --json, the fields unfinished, stacks_not_compared, rake and skipped appear where they apply. ok is null for a
+skipped hand, and stack is null if it is unknown.
 
 Input:
 * A file can have any name, and is in UTF-8, or in UTF-16 with a byte order mark. It holds one hand, or a TOML
@@ -46,7 +46,9 @@ Input:
 
 Optional user fields:
 * _rules selects a preset, and overrides --rules. Fields such as _max_raises override individual rules. If neither
-  _rules nor --rules is given, players may show in any order.
+  _rules nor --rules is given, players may show in any order, and the cap is the standard field
+  max_completion_betting_or_raising_count. Its default, 5, is a bet and four raises. At most 20 raises are played in a
+  round, unless the field is inf and the round begins heads-up.
 * _rake_amount, _rake_step, _rake_cap and _no_rake_on_third set the rake. Without _rake_amount, any shortfall in
   winnings is reported as rake, provided that it is at most a quarter of the pots, the same players win, split pots stay
   even, and finishing_stacks agree.
@@ -67,7 +69,8 @@ pub struct ReplayArgs {
     /// The PHH files to replay.
     #[arg(required = true, value_name = "FILE")]
     pub files: Vec<PathBuf>,
-    /// The house rules for hands that do not specify any: `full_tilt`, `pokerstars`, `club`, `romanian` or `wsop`.
+    /// The house rules for hands that do not specify any: `full_tilt`, `pokerstars`, `club`, `romanian` or `wsop`. Only
+    /// if you give this option are its cap and its order of showing enforced.
     #[arg(long, value_name = "PRESET", default_value = "pokerstars", value_parser = parse_preset)]
     pub rules: Preset,
     /// Print one line of JSON for each hand, with the fields file, hand, ok, difference, error and seats.
@@ -113,7 +116,7 @@ fn parse_preset(name: &str) -> Result<Preset, String> {
 pub(in crate::cli) async fn run(args: ReplayArgs) -> anyhow::Result<u8> {
     let ReplayArgs { files, rules, json, rules_source, service } = args;
     let fallback = if rules_source.is_default { FallbackRules::Guessed(rules) } else { FallbackRules::Chosen(rules) };
-    let mut service = if service { Some(Service::start(rules).await?) } else { None };
+    let mut service = if service { Some(Service::start().await?) } else { None };
     let mut report = Report::new(json);
     for path in &files {
         replay_file(path, service.as_mut(), fallback, &mut report).await?;

@@ -59,6 +59,9 @@ impl HandOutcome {
                 if replayed.unfinished.is_some() {
                     object["unfinished"] = json!(true);
                 }
+                if replayed.compared == ComparedStacks::Nothing {
+                    object["stacks_not_compared"] = json!(true);
+                }
                 if let Some(rake) = replayed.implied_rake {
                     object["rake"] = json!(amount(rake));
                 }

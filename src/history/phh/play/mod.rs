@@ -12,7 +12,7 @@ pub use payout::ComparedStacks;
 use std::sync::Arc;
 
 use super::{LineResult, ParsedHand, Problem, RecordedHand, Show};
-use crate::engine::{Opening, Preset, Seat, Street};
+use crate::engine::{HouseRules, Opening, Preset, Seat, Street};
 use payout::Payout;
 
 /// The rules to use for a hand whose file does not specify any.
@@ -20,14 +20,18 @@ use payout::Payout;
 pub enum FallbackRules {
     /// The user chose this preset.
     Chosen(Preset),
-    /// The rules are unknown. The hand is played with this preset, but the players may show in any order.
+    /// The rules are unknown. The hand is played with this preset, but with the file's cap, and the players may show in
+    /// any order.
     Guessed(Preset),
 }
 
 impl FallbackRules {
-    pub(crate) const fn preset(self) -> Preset {
-        let (FallbackRules::Chosen(preset) | FallbackRules::Guessed(preset)) = self;
-        preset
+    /// Returns the rules to play a hand with, without the rake.
+    fn rules_for(self, parsed: &ParsedHand) -> HouseRules {
+        parsed.recorded.rules.unwrap_or(match self {
+            FallbackRules::Chosen(preset) => preset.rules(),
+            FallbackRules::Guessed(preset) => parsed.cap.applied_to(preset.rules()),
+        })
     }
 }
 
@@ -56,7 +60,7 @@ pub fn replay(parsed: &ParsedHand, fallback: FallbackRules) -> LineResult<Replay
     let recorded = &parsed.recorded;
     // The order of showing depends on the house rules, so mucks are not judged by it if the rules are guessed.
     let checks_order = recorded.rules.is_some() || matches!(fallback, FallbackRules::Chosen(_));
-    let opening = opening::build_opening(parsed, fallback.preset())
+    let opening = opening::build_opening(parsed, fallback.rules_for(parsed))
         .map_err(|reason| (recorded.line, Problem::Refused(reason)))?;
 
     let (game, is_unfinished) = play_with_fitting_cards(parsed, &opening, checks_order)?;

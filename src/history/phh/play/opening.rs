@@ -3,18 +3,17 @@
 use std::sync::Arc;
 
 use crate::engine::{
-    Chips, DealtIn, DeckOrigin, HouseRules, Opening, PlayerId, Preset, RULES_REVISION, Rake, RecordedDeck, Settings,
-    Stakes, StakesError,
+    Chips, DealtIn, DeckOrigin, HouseRules, Opening, PlayerId, RULES_REVISION, Rake, RecordedDeck, Settings, Stakes,
+    StakesError,
 };
 use crate::history::phh::{ParsedHand, RecordedRake, Unit};
 
-/// Builds the hand's `Opening`, or returns the reason why the rules reject it. `preset` applies if the hand specifies
-/// no rules.
-pub(super) fn build_opening(parsed: &ParsedHand, preset: Preset) -> Result<Arc<Opening>, String> {
+/// Builds the hand's `Opening`, or returns the reason why the rules reject it.
+pub(super) fn build_opening(parsed: &ParsedHand, rules: HouseRules) -> Result<Arc<Opening>, String> {
     let hand = &parsed.recorded;
     let unit = parsed.unit;
     let rake = hand.rake.map(|recorded| build_rake(recorded, unit)).transpose()?;
-    let rules = HouseRules { rake, ..hand.rules.unwrap_or(preset.rules()) };
+    let rules = HouseRules { rake, ..rules };
 
     let stakes = Stakes::new(
         units_to_chips(hand.ante, unit)?,

@@ -10,7 +10,7 @@ pub mod run;
 mod valid;
 
 use serde_json::{Value, json};
-use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, replace_once};
+use support::phh::{ALL_IN_SHOWN, ANTE_STEAL, SHOWDOWN, eight_player_hand, hand_with_raises, replace_once};
 
 use run::{Cases, Files, replay};
 
@@ -59,6 +59,34 @@ fn order_of_players_is_their_position_and_seats_only_number_them() {
     files.add("across.phh", &descending_seats);
     let json = replay(&files, &["--json"]).lines.remove(0);
     assert!(json.contains(r#"[{"seat":3,"stack":97},{"seat":6,"stack":103}]"#), "{json}");
+}
+
+#[test]
+fn cap_is_the_standard_field_unless_the_rules_are_named() {
+    const FIELD: &str = "max_completion_betting_or_raising_count";
+    let limit = |raises: u8| format!("the limit of {raises} raises is reached");
+    let invalid = "expected a whole number of at least 2".to_owned();
+    let cases = [
+        (4, String::new(), &[][..], "ok".to_owned()),
+        (5, String::new(), &[], limit(4)),
+        (2, format!("{FIELD} = 3"), &[], "ok".to_owned()),
+        (3, format!("{FIELD} = 3"), &[], limit(2)),
+        (20, format!("{FIELD} = 1000"), &[], "ok".to_owned()),
+        (30, format!("{FIELD} = inf"), &[], "ok".to_owned()),
+        (4, format!("{FIELD} = inf\n_rules = 'pokerstars'"), &[], limit(3)),
+        (4, format!("{FIELD} = inf"), &["--rules", "pokerstars"], limit(3)),
+        (1, format!("{FIELD} = 1"), &[], invalid.clone()),
+        (1, format!("{FIELD} = 4.5"), &[], invalid.clone()),
+        (1, format!("{FIELD} = 'inf'"), &[], invalid),
+    ];
+    for (raises, fields, options, expected) in cases {
+        let mut files = Files::new();
+        files.add("raised.phh", &format!("{}{fields}\n", hand_with_raises(raises)));
+
+        let run = replay(&files, &[options, &["--service"]].concat());
+
+        assert!(run.lines[0].contains(&expected), "{raises} raises with {fields:?}: {}", run.lines[0]);
+    }
 }
 
 #[test]
@@ -242,6 +270,8 @@ fn json_output_of_replay_describes_each_hand_as_recorded() {
 
     assert_eq!(raked["rake"], json!(6.0 - 5.5));
     assert_eq!(raked["seats"], json!([{ "seat": 2, "stack": 100.25 - 3.0 + 5.5 }, { "seat": 5, "stack": null }]));
+
+    assert_eq!((&raked["stacks_not_compared"], &unfinished["stacks_not_compared"]), (&json!(true), &Value::Null));
 
     assert_eq!(unfinished["ok"], json!(true));
     assert_eq!(unfinished["unfinished"], json!(true));
