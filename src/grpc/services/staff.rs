@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use super::lists::{authorise_list, build_size_limited_page};
-use super::wallet::read_booked_payment;
+use super::wallet::{BookedPayment, read_booked_payment};
 use crate::dealer::{Dealer, DealerError, RequestContext, run_to_completion};
 use crate::grpc::access::{self, RevocationPoller};
 use crate::grpc::convert::{self, BadRequest, ValidateAll, staff};
@@ -133,13 +133,13 @@ impl StaffService for StaffApi {
         )
             .all()?;
 
-        let dealer = Arc::clone(&self.dealer);
+        let (dealer, caller) = (Arc::clone(&self.dealer), context.caller.clone());
         let seize = async move { dealer.seize(&wallet_key, chips, &case_id, &reason, &context).await };
         let (record, payment) = run_to_completion(Box::pin(seize)).await?;
 
-        let (wallet, transfer) = read_booked_payment(&self.dealer, payment).await?;
+        let BookedPayment { wallet, transfer, .. } = read_booked_payment(&self.dealer, payment, &caller).await?;
         let record = Some(staff::staff_record_to_proto(record));
-        Ok(Response::new(pb::SeizeChipsResponse { record, wallet: Some(wallet), transfer: Some(transfer) }))
+        Ok(Response::new(pb::SeizeChipsResponse { record, wallet, transfer }))
     }
 
     async fn revoke_tokens(

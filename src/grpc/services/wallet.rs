@@ -17,6 +17,7 @@ use crate::identity::Role;
 use crate::ledger::{HOUSE, Seq, Transfer, WalletKey};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
+use crate::record::WalletRecord;
 use crate::store::{StoredTransfer, TransferQuery, TransferScope};
 
 pub(super) struct WalletApi(pub Arc<Dealer>);
@@ -28,27 +29,49 @@ struct ConvertedPage {
     next_token: Option<String>,
 }
 
-/// Returns the wallet and the transfer for the response to a payment.
+/// The parts of the response to a payment.
+pub(super) struct BookedPayment {
+    pub wallet: Option<pb::Wallet>,
+    pub transfer: Option<pb::Transfer>,
+    pub booked_by_another_caller: bool,
+}
+
+/// Reads back the payment that `caller` has made or repeated.
 pub(super) async fn read_booked_payment(
     dealer: &Dealer,
     Payment { wallet, record }: Payment,
-) -> Result<(pb::Wallet, pb::Transfer), Status> {
+    caller: &str,
+) -> Result<BookedPayment, Status> {
     let record = record.ok_or_else(|| wallet_changed(&wallet))?;
     // Read the transfer back, because its time is the one at which the database stored it.
-    let booked = dealer.booked_transfer(&wallet.key, record).await;
-    let booked = booked.and_then(|booked| convert::transfer_to_proto(&booked));
-    Ok((convert::wallet_to_proto(&wallet), booked.map_err(DealerError::after_commit)?))
+    let booked = dealer.booked_transfer(&wallet.key, record).await.and_then(|booked| {
+        Ok((convert::transfer_to_proto(&booked)?, WalletRecord::decode(&booked.stored.record.bytes)?.origin))
+    });
+    let (transfer, origin) = booked.map_err(DealerError::after_commit)?;
+
+    // This stays a success. It may be another server's retry, which would pay twice if it took a rejection as final.
+    let booked_by_another_caller = origin.caller != caller;
+    if booked_by_another_caller {
+        tracing::warn!(
+            player = transfer.player_id,
+            request_id = origin.request_id,
+            first_caller = origin.caller,
+            caller,
+            "another caller had already booked this payment, so no chips were moved"
+        );
+    }
+    let wallet = Some(convert::wallet_to_proto(&wallet));
+    Ok(BookedPayment { wallet, transfer: Some(transfer), booked_by_another_caller })
 }
 
 impl WalletApi {
-    /// Executes a payment, and returns the wallet and the payment's own transfer.
     async fn run_payment(
         &self,
         (context, transfer, expected_seq): (RequestContext, Transfer, Option<Seq>),
-    ) -> Result<(pb::Wallet, pb::Transfer), Status> {
-        let dealer = Arc::clone(&self.0);
+    ) -> Result<BookedPayment, Status> {
+        let (dealer, caller) = (Arc::clone(&self.0), context.caller.clone());
         let payment = run_to_completion(async move { dealer.pay(&transfer, expected_seq, &context).await }).await?;
-        read_booked_payment(&self.0, payment).await
+        read_booked_payment(&self.0, payment, &caller).await
     }
 
     async fn fill_in_actors(&self, transfers: &mut [pb::Transfer], stored: &[StoredTransfer]) -> Result<(), Status> {
@@ -135,16 +158,16 @@ impl WalletService for WalletApi {
         let (requester, request) = access::authorise(request)?;
         let context = requester.build_request_context(&request.request_id);
         let payment = (context, convert::parse_deposit(&request), convert::parse_wallet_seq(request.expected_seq));
-        let (wallet, transfer) = self.run_payment(payment.all()?).await?;
-        Ok(Response::new(pb::DepositResponse { wallet: Some(wallet), transfer: Some(transfer) }))
+        let BookedPayment { wallet, transfer, booked_by_another_caller } = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::DepositResponse { wallet, transfer, booked_by_another_caller }))
     }
 
     async fn withdraw(&self, request: Request<pb::WithdrawRequest>) -> Result<Response<pb::WithdrawResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
         let context = requester.build_request_context(&request.request_id);
         let payment = (context, convert::parse_withdrawal(&request), convert::parse_wallet_seq(request.expected_seq));
-        let (wallet, transfer) = self.run_payment(payment.all()?).await?;
-        Ok(Response::new(pb::WithdrawResponse { wallet: Some(wallet), transfer: Some(transfer) }))
+        let BookedPayment { wallet, transfer, booked_by_another_caller } = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::WithdrawResponse { wallet, transfer, booked_by_another_caller }))
     }
 
     async fn pay_from_house(
@@ -154,8 +177,9 @@ impl WalletService for WalletApi {
         let (requester, request) = access::authorise(request)?;
         let (context, transfer) =
             (requester.build_request_context(&request.request_id), convert::parse_house_payment(&request)).all()?;
-        let (wallet, transfer) = self.run_payment((context, transfer, None)).await?;
-        Ok(Response::new(pb::PayFromHouseResponse { wallet: Some(wallet), transfer: Some(transfer) }))
+        let BookedPayment { wallet, transfer, booked_by_another_caller } =
+            self.run_payment((context, transfer, None)).await?;
+        Ok(Response::new(pb::PayFromHouseResponse { wallet, transfer, booked_by_another_caller }))
     }
 
     async fn get_wallet(

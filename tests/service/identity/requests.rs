@@ -39,17 +39,17 @@ async fn request_ids_are_shared_only_among_platforms() {
     let again = player.dealer.act(act).await.expect("a repeat").into_inner().hand;
     assert_eq!(acted.expect("a hand").seq, again.expect("a hand").seq, "it is carried out once");
 
-    // Two cashiers who send the same ID make one deposit.
+    // Two cashiers who send the same ID make one deposit, and the second is told so.
     let deposit = |name: &str| pb::DepositRequest {
         player_id: "cat".to_owned(),
         amount: 70,
         request_id: name.to_owned(),
         ..Default::default()
     };
-    for name in ["cashier-1", "cashier-2"] {
+    for (name, is_another) in [("cashier-1", false), ("cashier-2", true), ("cashier-1", false)] {
         let mut cashier = server.client(&[Role::Cashier], name).await;
-        let wallet = cashier.wallets.deposit(deposit("payment-1")).await.expect("a deposit").into_inner().wallet;
-        assert_eq!(wallet.expect("a wallet").balance, 70, "{name}");
+        let paid = cashier.wallets.deposit(deposit("payment-1")).await.expect("a deposit").into_inner();
+        assert_eq!((paid.wallet.expect("a wallet").balance, paid.booked_by_another_caller), (70, is_another), "{name}");
     }
 
     // The records store the namespace as the actor, and a platform's name as the caller.
