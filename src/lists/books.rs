@@ -105,6 +105,8 @@ fn status_cell(is_provisional: bool) -> Cell {
 pub(crate) fn payment_type(payment: &pb::Transfer) -> &'static str {
     match payment.r#type() {
         pb::TransferType::Deposit => "deposit",
+        pb::TransferType::Bonus => "bonus",
+        pb::TransferType::Refund => "refund",
         _ if payment.seized => "seizure",
         _ => "withdrawal",
     }

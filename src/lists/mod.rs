@@ -106,3 +106,12 @@ pub(crate) fn csv_row<'a, R: 'a>(
 ) -> String {
     csv_line(&columns.into_iter().map(|column| (column.cell)(row).to_csv(zone, names)).collect::<Vec<_>>())
 }
+
+/// Whether a sum from the API has reached the limit of its type, and so may be larger than it says.
+pub(crate) const fn is_capped(sum: i64) -> bool {
+    sum == i64::MAX || sum == i64::MIN
+}
+
+pub(crate) fn has_capped_sum<R>(columns: &[Column<R>], row: &R) -> bool {
+    columns.iter().any(|column| matches!((column.cell)(row), Cell::Integer(sum) if is_capped(sum)))
+}

@@ -71,7 +71,7 @@ const STAFF_RECORDS: &[Column<pb::StaffRecord>] = &[
     }),
 ];
 
-pub(crate) const TRANSFERS_WITH_SEIZED: &[Column<pb::Transfer>] = &[
+pub(crate) const ALL_TRANSFER_COLUMNS: &[Column<pb::Transfer>] = &[
     visible_column("player_id", "Player", |transfer| Cell::text(&transfer.player_id)),
     visible_column("currency", "Currency", |transfer| Currency(transfer.currency.clone())),
     export_column("seq", |transfer| Integer(transfer.seq.into())),
@@ -95,8 +95,8 @@ pub(crate) const TRANSFERS_WITH_SEIZED: &[Column<pb::Transfer>] = &[
     export_column("paid_player_id", |transfer| Cell::text(&transfer.paid_player_id)),
 ];
 
-/// The columns of the released CSV format, which ends before `seized`.
-pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = TRANSFERS_WITH_SEIZED.split_at(14).0;
+/// The columns of CSV, which end before `seized`. The house's file has all columns, to name the players who were paid.
+pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = ALL_TRANSFER_COLUMNS.split_at(14).0;
 
 /// The columns that the console's `transfers.csv` has in its released format, up to and including `reference`.
 pub(crate) const TRANSFERS_WITHOUT_ACTORS: &[Column<pb::Transfer>] = TRANSFERS.split_at(10).0;

@@ -10,6 +10,7 @@ use crate::cli::args::period::PeriodArgs;
 use crate::cli::args::{parse_player, zone};
 use crate::cli::output::{advise, warn};
 use crate::engine::PlayerId;
+use crate::ledger::HOUSE;
 use crate::lists::{books, records};
 use crate::pb;
 
@@ -50,11 +51,11 @@ impl FilterArgs {
     }
 }
 
-/// Resolves `table`, which is an ID or a name, to a table ID. The ID is empty if `table` is `None`.
-async fn find_table(service: &Service, table: Option<&str>, currency: Option<&str>) -> anyhow::Result<String> {
+/// Resolves `table`, which is an ID or a name, to a table ID.
+async fn find_table(service: &Service, table: Option<&str>, currency: Option<&str>) -> anyhow::Result<Option<String>> {
     match table {
-        Some(table) => resolve_table_id(service, table, currency).await,
-        None => Ok(String::new()),
+        Some(table) => resolve_table_id(service, table, currency).await.map(Some),
+        None => Ok(None),
     }
 }
 
@@ -156,7 +157,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let [start_time, end_time] = period.bounds();
     let wanted = pb::HandFilter {
         player_id: filter.player_id(),
-        table_id,
+        table_id: table_id.clone().unwrap_or_default(),
         start_time,
         end_time,
         currency: currency.unwrap_or_default().to_owned(),
@@ -164,6 +165,9 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     };
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let (_, pages) = service.list(request, args.list.hand_limit()).await?;
+    if let Some(table_id) = table_id.filter(|_| pages.is_empty()) {
+        service.refuse_unknown_table(&table_id).await?;
+    }
 
     let layout = filter.list_layout("Hands", currency).with_period(&period);
     layout.print(args.list.format(), records::HANDS, pages, Ok).await
@@ -222,7 +226,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     let [start_time, end_time] = period.bounds();
     let request = pb::ListTransfersRequest {
         player_id: filter.player_id(),
-        table_id,
+        table_id: table_id.clone().unwrap_or_default(),
         start_time,
         end_time,
         currency: currency.unwrap_or_default().to_owned(),
@@ -230,15 +234,21 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
+    if let Some(table_id) = table_id.filter(|_| pages.is_empty()) {
+        service.refuse_unknown_table(&table_id).await?;
+    }
 
     let layout = filter.list_layout("Transfers", currency).with_period(&period);
-    let columns = if args.list.format() == Format::Csv { records::TRANSFERS } else { records::TRANSFERS_WITH_SEIZED };
+    let is_short = args.list.format() == Format::Csv && filter.player_id() != HOUSE;
+    let columns = if is_short { records::TRANSFERS } else { records::ALL_TRANSFER_COLUMNS };
     layout.print(args.list.format(), columns, pages, Ok).await
 }
 
 /// Options of `payments`.
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = "Only the roles auditor and operator see the Caller column, and may use --caller.")]
+#[command(after_help = "\
+With --caller, the list also has the bonuses and refunds that this caller has paid from the house's wallet. Only the
+roles auditor and operator see the Caller column, and may use --caller.")]
 pub(in crate::cli) struct PaymentsArgs {
     /// Filter by the name in the caller's token or certificate.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -266,6 +276,7 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
         currency: currency.unwrap_or_default().to_owned(),
         all_currencies: currency.is_none(),
         caller_name: args.caller.clone().unwrap_or_default(),
+        include_house_payments: args.caller.is_some(),
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;

@@ -7,7 +7,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::currencies::CurrenciesInUse;
+use crate::cli::output::warn;
 use crate::client::{Address, Call, Client, FailedCall, ListCall, Pager};
+use crate::pb;
 
 /// The maximum page size that the service allows.
 const PAGE_SIZE: i32 = 1000;
@@ -92,6 +94,19 @@ impl Service {
         };
         let first = pages.fetch_page().await?;
         Ok((first, pages))
+    }
+
+    /// Explains an empty result by failing if there is no such table. Any other error must not fail the command,
+    /// because a cashier may list a table's transfers without reading the table.
+    pub async fn refuse_unknown_table(&self, table_id: &str) -> anyhow::Result<()> {
+        let request = pb::GetTableRequest { table_id: table_id.to_owned(), ..Default::default() };
+        let Err(error) = self.call(request).await else { return Ok(()) };
+        match error.downcast_ref().map(|failed: &FailedCall| failed.reason.as_str()) {
+            Some("TABLE_NOT_FOUND") => return Err(error),
+            Some("NOT_ALLOWED") => warn("check the table's ID: your role cannot see whether that table exists"),
+            _ => {}
+        }
+        Ok(())
     }
 
     pub async fn read_currencies(&self) -> CurrenciesInUse {

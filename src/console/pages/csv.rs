@@ -10,9 +10,10 @@ use super::{books, downloads, hands, lobby, pairs, payments, player, quick_losse
 use crate::client::Pager;
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
+use crate::ledger::HOUSE;
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
 use crate::lists::table_names::find_named_tables;
-use crate::lists::{Column, csv_header, csv_line, csv_row, records, reports};
+use crate::lists::{Column, csv_header, csv_line, csv_row, has_capped_sum, records, reports};
 use crate::pb;
 
 const PAGE_SIZE: i32 = 1000;
@@ -115,7 +116,13 @@ fn table_changes_request(page: &PageContext) -> pb::ListTableChangesRequest {
 }
 
 fn transfer_columns(page: &PageContext) -> &'static [Column<pb::Transfer>] {
-    if page.params.has("actors") { records::TRANSFERS } else { records::TRANSFERS_WITHOUT_ACTORS }
+    if transfers_request(page).player_id == HOUSE {
+        records::ALL_TRANSFER_COLUMNS
+    } else if page.params.has("actors") {
+        records::TRANSFERS
+    } else {
+        records::TRANSFERS_WITHOUT_ACTORS
+    }
 }
 
 fn split_off_settings(mut table: pb::TableSummary) -> (pb::TableSettings, pb::TableSummary) {
@@ -150,6 +157,7 @@ impl<R> CsvBuilder<R> {
 
         self.is_complete &= is_complete;
         for row in rows {
+            self.is_complete &= !has_capped_sum(self.columns, &row);
             let line = csv_row(self.columns, &row, &page.console.time_zone, &self.names);
             self.text += &match &self.last_cell {
                 Some(cell) => append_field(&line, &cell(&row).map_or_default(|number| number.to_string())),

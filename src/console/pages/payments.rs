@@ -33,7 +33,16 @@ pub async fn page(page: &PageContext) -> PageResult {
 pub fn list_request(page: &PageContext) -> PageResult<pb::ListPaymentsRequest> {
     let (start_time, end_time) = days::parse_period(page)?;
     let caller_name = page.param("caller");
-    Ok(pb::ListPaymentsRequest { start_time, end_time, caller_name, all_currencies: true, ..Default::default() })
+    // Whoever checks a caller needs everything that the caller has paid.
+    let include_house_payments = !caller_name.is_empty();
+    Ok(pb::ListPaymentsRequest {
+        start_time,
+        end_time,
+        caller_name,
+        include_house_payments,
+        all_currencies: true,
+        ..Default::default()
+    })
 }
 
 /// Reads a full page. A search for a caller can need several calls for that.

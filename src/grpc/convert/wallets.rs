@@ -150,7 +150,8 @@ pub fn parse_payment_page(
         parse_optional(&request.page_token, decode_transfer_cursor),
     )
         .all()?;
-    Ok((PaymentQuery { currencies, from, until, oldest_first: request.oldest_first }, after))
+    let (oldest_first, includes_house) = (request.oldest_first, request.include_house_payments);
+    Ok((PaymentQuery { currencies, from, until, oldest_first, includes_house }, after))
 }
 
 /// Encodes the token of the page that starts after the wallet `key`.

@@ -45,6 +45,8 @@ pub struct PaymentQuery {
     pub until: Option<Micros>,
     /// Whether to list the oldest payments first instead of the newest.
     pub oldest_first: bool,
+    /// Whether to list payments from the house too, each as the transfer in the player's wallet.
+    pub includes_house: bool,
 }
 
 /// A transfer's position in a list that spans several wallets. The list is sorted by time first, because each wallet

@@ -53,8 +53,8 @@ fn wallets_query(
 enum Source<'a> {
     /// All transfers of one player.
     Owner(&'a PlayerId),
-    /// The deposits and withdrawals of all players.
-    Payments(&'a Currencies),
+    /// The payments of all players.
+    Payments(&'a PaymentQuery),
 }
 
 /// Builds a query for a page of the transfers of several wallets.
@@ -66,10 +66,14 @@ fn transfers_query(
     limit: u32,
 ) -> TypedQuery<TransferRow> {
     let (is_listed, name) = match source {
-        Source::Owner(owner) => (OWNER_CONDITION, owner.as_str()),
-        Source::Payments(Currencies::All) => ("seat IS NULL AND purpose IS NULL", ""),
-        Source::Payments(Currencies::One(name)) => {
-            ("seat IS NULL AND purpose IS NULL AND split_part(player, ' ', 2) = $1", name.as_str())
+        Source::Owner(owner) => (OWNER_CONDITION.to_owned(), owner.as_str()),
+        Source::Payments(query) => {
+            let kinds = if query.includes_house { "(purpose IS NULL OR amount > 0)" } else { "purpose IS NULL" };
+            let (in_currency, name) = match &query.currencies {
+                Currencies::All => ("", ""),
+                Currencies::One(name) => (" AND split_part(player, ' ', 2) = $1", name.as_str()),
+            };
+            (format!("seat IS NULL AND {kinds}{in_currency}"), name)
         }
     };
     let (follows, follows_or_equals, direction) = if oldest_first { (">", ">=", "ASC") } else { ("<", "<=", "DESC") };
@@ -92,7 +96,7 @@ fn transfers_query(
     let after_cursor = format_args!("($4 IS NULL OR {time_bound} AND {row_follows})");
 
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
-    let page_where = |condition| {
+    let page_where = |condition: &str| {
         format!(
             "SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat, purpose \
              FROM wallet_records WHERE {condition} AND {in_period} AND {after_cursor} {order}"
@@ -104,7 +108,7 @@ fn transfers_query(
             "(SELECT player AS key FROM wallets WHERE {is_listed}) AS owned CROSS JOIN LATERAL ({})",
             page_where("player = key")
         ),
-        Source::Payments(_) => format!("({})", page_where(is_listed)),
+        Source::Payments(_) => format!("({})", page_where(&is_listed)),
     };
     // `at` is `stored_at` in microseconds, clamped so that even a damaged value fits a `bigint`.
     let sql = format!(
@@ -155,7 +159,7 @@ impl WalletLists for PostgresStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let source = Source::Payments(&query.currencies);
+        let source = Source::Payments(query);
         let page = || transfers_query(source, [query.from, query.until], query.oldest_first, after, limit);
         self.shares.lists.read_in_index_order(page).await?.into_iter().map(TransferRow::decode).collect()
     }

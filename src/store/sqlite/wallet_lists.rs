@@ -67,7 +67,8 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (in_page, order) = page_clauses(query.oldest_first);
         let in_currency = "(?1 IS NULL OR substr(player, instr(player || ' ', ' ') + 1) = ?1)";
-        let is_payment = format!("seat IS NULL AND {} IS NULL", self.purpose_sql().await?);
+        let or_from_house = if query.includes_house { " OR amount > 0" } else { "" };
+        let is_payment = format!("seat IS NULL AND ({} IS NULL{or_from_house})", self.purpose_sql().await?);
         let sql = format!("SELECT * FROM wallet_records WHERE {is_payment} AND {in_currency} AND {in_page} {order}");
 
         let rows = query_as(AssertSqlSafe(sql)).bind(query.currencies.single_currency().map(Currency::as_str));

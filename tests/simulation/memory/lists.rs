@@ -145,7 +145,13 @@ impl WalletLists for MemoryStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let PaymentQuery { currencies: Currencies::All, from: None, until: Some(until), oldest_first: false } = query
+        let PaymentQuery {
+            currencies: Currencies::All,
+            from: None,
+            until: Some(until),
+            oldest_first: false,
+            includes_house: false,
+        } = query
         else {
             unimplemented!("only an audit lists payments")
         };

@@ -134,7 +134,13 @@ async fn read_books(store: &dyn Store) -> Result<Figures, StoreError> {
 }
 
 async fn count_payments(store: &dyn Store, until: Micros) -> Result<usize, StoreError> {
-    let query = PaymentQuery { currencies: Currencies::All, from: None, until: Some(until), oldest_first: false };
+    let query = PaymentQuery {
+        currencies: Currencies::All,
+        from: None,
+        until: Some(until),
+        oldest_first: false,
+        includes_house: false,
+    };
     let (mut count, mut after) = (0, None);
     loop {
         let page = store.parts().wallet_lists.payments(&query, after.as_ref(), LIST_PAGE).await?;

@@ -1,7 +1,7 @@
 //! Tests of `report books`, `statement` and `balances`, and of `payments`. The simulation checks real play.
 
 use razz_dealer::internal::dealer::RequestContext;
-use razz_dealer::internal::ledger::WalletKey;
+use razz_dealer::internal::ledger::{Purpose, Transfer, TransferKind, WalletKey};
 use razz_dealer::pb;
 use support::command::run;
 use support::test_dealer::{TestDb, chips, context};
@@ -14,6 +14,7 @@ support::on_both_stores!(
     days_end_at_local_midnight_when_summer_time_begins,
     balances_count_only_earlier_transfers_of_players,
     payments_are_listed_by_period_currency_and_caller,
+    payments_from_the_house_are_listed_for_their_caller_and_name_the_player,
     search_for_a_caller_continues_after_an_empty_page,
     unreadable_payment_is_reported,
 );
@@ -207,6 +208,22 @@ async fn payments_are_listed_by_period_currency_and_caller(db: &TestDb) {
         assert_eq!(page.payments[0].amount, amount);
         next.page_token = page.next_page_token;
     }
+}
+
+async fn payments_from_the_house_are_listed_for_their_caller_and_name_the_player(db: &TestDb) {
+    let server = serve_payments(db, "").await;
+    let office = OfficeCli(server.address());
+    let bonus = Transfer::for_wallet(&support::wallet_key("cy"), chips(3), TransferKind::FromHouse(Purpose::Bonus));
+    let request = RequestContext { caller: "thief".to_owned(), ..context() };
+    server.dealer.pay(&bonus, None, &request).await.expect("a bonus");
+
+    let by_thief = office.run("payments --caller thief --limit 2 --csv", 0).out;
+    let of_house = office.run("transfers --player house --limit 1 --csv", 0).out;
+
+    assert_contains(&by_thief, &[",cy,,1,bonus,3,", ",ann,"]);
+    assert_eq!(office.column("payments --limit 1", "type"), ["deposit"]);
+    let last_fields: Vec<_> = of_house.lines().filter_map(|line| line.rsplit(',').next()).collect();
+    assert_eq!(last_fields, ["paid_player_id", "cy"]);
 }
 
 async fn search_for_a_caller_continues_after_an_empty_page(db: &TestDb) {

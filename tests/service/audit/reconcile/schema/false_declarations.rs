@@ -193,7 +193,13 @@ async fn false_declarations_are_reported_on_sqlite() {
 
 /// Returns what a dealer would answer about the books, the payments and the hands.
 async fn read_answers(store: &dyn Store) -> String {
-    let payments = PaymentQuery { currencies: Currencies::All, from: None, until: None, oldest_first: false };
+    let payments = PaymentQuery {
+        currencies: Currencies::All,
+        from: None,
+        until: None,
+        oldest_first: false,
+        includes_house: false,
+    };
     let payments = store.parts().wallet_lists.payments(&payments, None, 1000).await.map(|page| page.len());
     let hands = store.hands(&HandQuery { currencies: Currencies::All, ..HandQuery::default() }, None, 1000).await;
     format!("{:?} {payments:?} {hands:?}", store.parts().reports.books(&Currencies::All).await)
