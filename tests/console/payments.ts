@@ -117,3 +117,20 @@ test("a player's transfers.csv has every currency, unless one is chosen", async 
   const amounts = files.map((file) => all(file, /,deposit,(\d+),/g).sort().join());
   assert.deepEqual(amounts, ["111,222", "222", "111"]);
 });
+
+test("the confirmation of a bonus names a suspension, and a caller's payments include the bonus", async () => {
+  const room = await Room.open({ builtIn: true });
+  await room.api.deposit({ playerId: "house", amount: 50n });
+  await room.api.deposit({ playerId: "ann", amount: 1n });
+  const owner = await room.visitor("owner");
+  const form = { player_id: "ann", amount: "7", request_id: randomUUID() };
+  const ask = async () => words((await owner.post("/do/pay-bonus", form)).body);
+
+  assert.doesNotMatch(await ask(), /suspended/i);
+  await room.api.suspendPlayer({ playerId: "ann", caseId: "self-exclusion", reason: "asked by her" });
+  assert.match(await ask(), /Suspended since .*asked by her/s);
+
+  await owner.confirm("/do/pay-bonus", form);
+  assert.match(await owner.page("/payments.csv?caller=owner"), /,ann,,2,bonus,7,/);
+  assert.match(await owner.page("/transfers.csv?id=house"), /,paid_player_id\r\n.*,bonus,-7,.*,ann\r\n/);
+});

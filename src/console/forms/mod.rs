@@ -135,6 +135,7 @@ async fn ask_for_confirmation(page: &PageContext, form: &Form, mut details: subj
 
     let warnings = html! {
         @if let Some(warning) = equal_payment { p.notice.warn { (warning) } }
+        (wallets::warn_of_suspension(page, form).await)
         @if let Some(it) = currency::ask_about_new_currency(page, form, &details.suggestions).await { (it) }
     };
     render::confirmation_page(page, form, &details, &page.params, &warnings)

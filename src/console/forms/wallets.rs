@@ -1,8 +1,11 @@
 //! Forms that move chips into and out of wallets.
 
+use maud::{Markup, html};
+
 use super::balance::refuse_amount;
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result};
 use crate::client::Problem;
+use crate::console::cases;
 use crate::console::context::PageContext;
 use crate::console::http::{PageResult, Response, redirect};
 use crate::ledger::HOUSE;
@@ -105,6 +108,17 @@ async fn pay_from_house(page: &PageContext, kind: TransferType) -> PageResult {
     let request = pb::PayFromHouseRequest { player_id, amount, request_id, r#type: kind.into(), currency, reference };
     let paid = call!(page, wallets.pay_from_house(request)).map_err(name_house_as_payer)?;
     Ok(redirect_to_wallet(page, paid.wallet))
+}
+
+/// Names the player's suspensions in the confirmation of a payment from the house, which none of them prevents.
+pub async fn warn_of_suspension(page: &PageContext, form: &Form) -> Markup {
+    if form.method != "PayFromHouse" {
+        return html! {};
+    }
+    let Ok(open) = cases::list_open_cases(page, page.params.get("player_id")).await else {
+        return html! { p.muted { "You cannot see suspensions, and they do not prevent this payment." } };
+    };
+    html! { @for case in &open { p.notice.warn { (cases::render_summary(page, case)) } } }
 }
 
 /// The form shows the player's wallet, so a refusal must say that it is about the house's.

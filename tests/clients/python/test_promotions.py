@@ -29,7 +29,8 @@ class Promotions(unittest.TestCase):
         exec(code("python"), self.page)
 
         # All three go all-in, so the pot of 600 pays 60 in rake.
-        table = str(uuid4())
+        table = self.table = str(uuid4())
+        self.today = datetime.now(UTC).date()
         settings = razz.TableSettings(
             stakes={"small_bet": 100}, rake={"amount": 1, "step": 10}, rules={"preset": razz.RULES_PRESET_FULL_TILT}
         )
@@ -47,18 +48,34 @@ class Promotions(unittest.TestCase):
     def balances(self):
         return [self.dealer.get_wallet(player_id=player).wallet.balance for player in [*CARDS, "house"]]
 
-    def test_rakeback_is_paid_once_and_is_no_deposit(self):
+    def wait_for_reports(self):
         deadline = time.monotonic() + DEADLINE_SECONDS
         while self.dealer.list_results().hand_count == 0 or self.dealer.list_results().coverage.pending_count:
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.05)
 
-        yesterday = datetime.now(UTC) - timedelta(days=1)
-        self.page["pay_rakeback"](self.dealer, yesterday.date())
-        while self.dealer.list_results().coverage.pending_count:
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
-        self.page["pay_rakeback"](self.dealer, yesterday)
+    def pay_rakeback(self, days_ago=1):
+        self.wait_for_reports()
+        self.page["pay_rakeback"](self.dealer, self.today - timedelta(days=days_ago))
+
+    def test_rakeback_refuses_a_week_that_has_not_ended(self):
+        self.assertRaisesRegex(RuntimeError, "not final", self.pay_rakeback)
+        self.pay_rakeback(days_ago=9)
+
+        self.assertEqual(self.balances(), [0, 0, 0, 0])
+
+    def test_rakeback_of_a_closed_table_is_paid_once_and_waits_for_a_suspension_to_end(self):
+        # A sandbox has no hands of a past week.
+        self.page["is_final"] = lambda *_: True
+        self.wait_for_reports()
+        self.dealer.close_table(table_id=self.table)
+        self.dealer.suspend_player(player_id="cat", case_id="self-exclusion", reason="Asked for it")
+
+        with self.assertLogs(level="WARNING"):
+            self.pay_rakeback()
+        self.assertEqual(self.balances(), [6, 6, 0, 60 - 12])
+        self.dealer.reinstate_player(player_id="cat", case_id="self-exclusion", reason="It has ended")
+        self.pay_rakeback()
 
         self.assertEqual(self.balances(), [6, 6, 6, 60 - 18])
         self.assertEqual(self.dealer.get_books().deposits, 600)
