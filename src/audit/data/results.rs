@@ -109,6 +109,8 @@ pub struct Coverage {
     pub scripted_hands: u64,
     /// The number of log entries that the stored reports include. `None` if the reports were not checked.
     pub report_leaves: Option<u64>,
+    /// Whether the reports gave no books or balances to compare, for at least one currency.
+    pub lacks_answers: bool,
     /// The minimum number of earlier deck seeds with which each seed was compared to detect reuse.
     pub seed_window: u64,
 }
@@ -199,6 +201,7 @@ impl Report {
         sum.fork_checkpoints += coverage.fork_checkpoints;
         sum.covered_leaves += coverage.covered_leaves;
         sum.report_leaves = sum.report_leaves.or(coverage.report_leaves);
+        sum.lacks_answers |= coverage.lacks_answers;
         sum.queued += coverage.queued;
         sum.open_hands += coverage.open_hands;
         sum.opened_decks += coverage.opened_decks;

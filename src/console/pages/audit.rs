@@ -107,8 +107,9 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
         warnings.extend(message.warnings);
         if let Some(summary) = message.summary {
             let signature = check_signature(&page).await;
-            let outcome = render_outcome(&page, &summary, &findings, &warnings, &message.not_checked, &signature);
-            let csv = write_csv(&summary, &findings, &warnings, &message.not_checked);
+            let verdict = Verdict::new(&summary, page.params.has("decks"), signature);
+            let outcome = render_outcome(&page, &verdict, &summary, &findings, &warnings, &message.not_checked);
+            let csv = write_csv(&verdict, &summary, &findings, &warnings, &message.not_checked);
             return Some((format!("{}\n", json!({ "outcome": outcome.0, "csv": csv })), None));
         }
 
@@ -118,8 +119,9 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
     Ok(http::streaming_response(CONTENT_TYPE, lines))
 }
 
-/// Writes one row for each finding, each warning and each check that was skipped.
+/// Writes the verdict, and one row for each finding, each warning and each check that was skipped.
 fn write_csv(
+    verdict: &Verdict,
     summary: &pb::ReconcileSummary,
     findings: &[pb::Finding],
     warnings: &[String],
@@ -129,6 +131,9 @@ fn write_csv(
     let note = |kind, text: &str| row([kind, text, "", "", "", ""]);
 
     let mut csv = row(["kind", "text", "table_id", "hand_id", "player_id", "currency"]);
+    csv +=
+        &note(if verdict.has_passed { "passed" } else { "failed" }, &format!("{} {}", verdict.result, verdict.scope));
+    csv.extend(verdict.scripted_hands.iter().map(|text| note("not_random", text)));
     for it in findings {
         csv += &row(["finding", &it.text, &it.table_id, &it.hand_id, &it.player_id, &it.currency]);
     }
@@ -163,45 +168,71 @@ async fn check_signature(page: &PageContext) -> Signature {
     }
 }
 
+/// The result of a check in words, which the page and its file share.
+struct Verdict {
+    has_passed: bool,
+    result: String,
+    /// What was checked.
+    scope: String,
+    scripted_hands: Option<String>,
+    signature: Signature,
+}
+
+impl Verdict {
+    fn new(summary: &pb::ReconcileSummary, checks_decks: bool, signature: Signature) -> Verdict {
+        let coverage = summary.coverage.unwrap_or_default();
+        let unopened_decks = if checks_decks { summary.hand_count - coverage.opened_deck_count } else { 0 };
+        let unopened = count_with_noun(unopened_decks, "deck");
+        let problems = join_sentences([
+            (summary.finding_count > 0, format!("{}.", count_with_noun(summary.finding_count, "finding"))),
+            (unopened_decks > 0, format!("{unopened} could not be checked: destroyed, or without the key.")),
+            (
+                matches!(signature, Signature::Invalid),
+                "None of the console's verifier keys has signed the stored checkpoint.".to_owned(),
+            ),
+            (matches!(signature, Signature::Unavailable(_)), "The stored checkpoint could not be checked.".to_owned()),
+        ]);
+
+        let hands = count_with_noun(summary.hand_count, "hand");
+        let tables = count_with_noun(summary.table_count, "table");
+        let wallets = count_with_noun(summary.wallet_count, "wallet");
+        let decks = count_with_noun(coverage.opened_deck_count, "deck");
+        let scope = join_sentences([
+            (true, format!("Checked: {hands}, {tables}, {wallets} and {decks}.")),
+            (coverage.report_leaf_count > Some(0), "The reports were compared with the records.".to_owned()),
+            (matches!(signature, Signature::Valid), "The stored checkpoint has a valid signature.".to_owned()),
+        ]);
+
+        let scripted = coverage.scripted_hand_count.filter(|count| *count > 0);
+        Verdict {
+            has_passed: problems.is_empty(),
+            result: if problems.is_empty() { "No findings.".to_owned() } else { problems },
+            scope,
+            scripted_hands: scripted
+                .map(|count| format!("Not random: {} with a scripted deck.", count_with_noun(count, "hand"))),
+            signature,
+        }
+    }
+}
+
+/// Joins the sentences whose condition is true.
+fn join_sentences<const N: usize>(sentences: [(bool, String); N]) -> String {
+    sentences.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect::<Vec<_>>().join(" ")
+}
+
 fn render_outcome(
     page: &PageContext,
+    verdict: &Verdict,
     summary: &pb::ReconcileSummary,
     findings: &[pb::Finding],
     warnings: &[String],
     not_checked: &[String],
-    signature: &Signature,
 ) -> Markup {
     let coverage = summary.coverage.unwrap_or_default();
-    let unopened_decks = if page.params.has("decks") { summary.hand_count - coverage.opened_deck_count } else { 0 };
-    let is_unsigned = matches!(signature, Signature::Invalid | Signature::Unavailable(_));
-    let is_clean = summary.finding_count == 0 && unopened_decks <= 0 && !is_unsigned;
-    let scripted = coverage.scripted_hand_count.unwrap_or(0);
-
     html! {
-        p.notice.good[is_clean].bad[!is_clean] {
-            b {
-                @if is_clean { "No findings. " }
-                @if summary.finding_count > 0 { (count_with_noun(summary.finding_count, "finding")) ". " }
-                @if unopened_decks > 0 {
-                    (count_with_noun(unopened_decks, "deck")) " could not be checked: destroyed, or without the key. "
-                }
-                @match signature {
-                    Signature::Invalid => "None of the console's verifier keys has signed the stored checkpoint. ",
-                    Signature::Unavailable(_) => "The stored checkpoint could not be checked. ",
-                    Signature::NoKeys | Signature::Valid => {}
-                }
-            }
-            "Checked: " (count_with_noun(summary.hand_count, "hand")) ", "
-            (count_with_noun(summary.table_count, "table")) ", "
-            (count_with_noun(summary.wallet_count, "wallet")) " and "
-            (count_with_noun(coverage.opened_deck_count, "deck")) "."
-            @if coverage.report_leaf_count > Some(0) { " The reports were compared with the records." }
-            @if let Signature::Valid = signature { " The stored checkpoint has a valid signature." }
-        }
-        @if let Signature::Unavailable(problem) = signature { (widgets::error_notice(problem)) }
-        @if scripted > 0 {
-            p.notice.warn { "Not random: " (count_with_noun(scripted, "hand")) " with a scripted deck." }
-        }
+        p.notice.good[verdict.has_passed].bad[!verdict.has_passed] { b { (verdict.result) " " } (verdict.scope) }
+        @if let Signature::Unavailable(problem) = &verdict.signature { (widgets::error_notice(problem)) }
+        @if let Some(text) = &verdict.scripted_hands { p.notice.warn { (text) } }
         @for finding in findings.iter().take(MAX_SHOWN_FINDINGS) {
             p {
                 (format::render_sentence(&finding.text)) " "

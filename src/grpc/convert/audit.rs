@@ -66,6 +66,7 @@ fn coverage_to_proto(coverage: &Coverage) -> pb::ReconcileCoverage {
         opened_deck_count: saturating_count(coverage.opened_decks),
         warning_count: saturating_count(coverage.warnings),
         report_leaf_count: coverage.report_leaves.map(saturating_count),
+        report_answers_missing: coverage.lacks_answers,
         seed_window: saturating_count(coverage.seed_window),
         scripted_hand_count: Some(saturating_count(coverage.scripted_hands)),
     }

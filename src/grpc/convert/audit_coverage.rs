@@ -59,7 +59,9 @@ impl AuditInputs {
         let uncounted = coverage.report_leaf_count.map_or(0, |counted| coverage.leaf_count - counted);
         let advice = "before you pay by them, run a full check of all tables, or `razz-dealer report rebuild`";
         let answers = "the dealer's answers: all are compared only in a full check of all tables that has no finding";
-        let has_findings = summary.finding_count > 0 || self.has_acknowledged;
+        let skips_answers = summary.finding_count > 0 || self.has_acknowledged || coverage.report_leaf_count.is_none();
+        let missing_answers = "the dealer's answers about books and balances: the reports could not give all of them \
+                               when the check began, as during a rebuild";
         let staff = "changes to the staff records of suspensions, revocations and pauses: that needs a state file";
         let books = "changes to stored times, and new entries in the books of past days: that needs a state file";
 
@@ -73,7 +75,8 @@ impl AuditInputs {
                     pluralise(uncounted, "leaf")
                 ),
             ),
-            (has_findings || coverage.report_leaf_count.is_none(), answers.to_owned()),
+            (skips_answers, answers.to_owned()),
+            (coverage.report_answers_missing && !skips_answers, missing_answers.to_owned()),
             (!self.has_state, staff.to_owned()),
             (!self.has_state, books.to_owned()),
         ])
@@ -141,5 +144,32 @@ pub fn pluralise(number: i64, name: &str) -> String {
         (1, _) => format!("1 {name}"),
         (_, "leaf") => format!("{number} leaves"),
         _ => format!("{number} {name}s"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_line_says_that_the_answers_were_not_compared() {
+        let inputs = AuditInputs {
+            is_one_table: false,
+            checkpoints: 0,
+            has_keys: false,
+            has_state: false,
+            has_acknowledged: false,
+            is_command: true,
+        };
+        for (report_answers_missing, finding_count, lines) in [(false, 0, 0), (true, 0, 1), (false, 1, 1), (true, 1, 1)]
+        {
+            let coverage =
+                pb::ReconcileCoverage { report_answers_missing, report_leaf_count: Some(0), ..Default::default() };
+            let summary = pb::ReconcileSummary { finding_count, coverage: Some(coverage), ..Default::default() };
+
+            let skipped = inputs.describe_skipped_checks(&summary);
+
+            assert_eq!(skipped.iter().filter(|line| line.starts_with("the dealer's answers")).count(), lines);
+        }
     }
 }

@@ -15,7 +15,7 @@ async fn run_audit(console: SocketAddr) -> String {
     let headers = format!("Host: {console}\r\nOrigin: http://{console}\r\nContent-Length: 0");
     let request = format!("POST /audit/reconcile HTTP/1.1\r\n{headers}\r\n\r\n");
     socket.write_all(request.as_bytes()).await.expect("sent");
-    Page { socket, bytes: Vec::new() }.read_until("kept outside").await
+    Page { socket, bytes: Vec::new() }.read_until("not_checked,").await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -41,7 +41,9 @@ async fn audit_is_green_only_if_the_stored_checkpoint_has_a_valid_signature() {
     let by_command = run(&["reconcile", "--connect", &address]);
 
     assert!(intact.contains("No findings") && intact.contains("has a valid signature"), "{intact}");
+    assert!(intact.contains(r"\npassed,"), "{intact}");
     for outcome in [unknown, altered] {
+        assert!(outcome.contains(r"\nfailed,") && !outcome.contains("passed,"), "{outcome}");
         assert!(!outcome.contains("No findings") && outcome.contains("has signed the stored checkpoint"), "{outcome}");
     }
     assert!(by_command.code == Some(1) && by_command.out.contains("has a false signature"), "{}", by_command.out);

@@ -209,6 +209,22 @@ async fn audit_says_why_it_cannot_compare_the_reports() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn audit_says_that_it_lacks_the_answers_if_a_rebuild_ends_during_it() {
+    let mut db = create_db_with_reports(LEAVES).await;
+    let [begin_rebuild, end_rebuild] =
+        ["- 1", "+ 1"].map(|step| format!("UPDATE report_cursor SET version = version {step}"));
+
+    for (before, meanwhile, is_missing) in [("", "", false), (&*begin_rebuild, &*end_rebuild, true)] {
+        db.restore_and_run(before).await;
+        let (report, ended) = db.audit(&Scope::default(), None, meanwhile).await;
+
+        ended.expect("a whole audit");
+        assert_eq!((&report.records.findings[..], report.coverage.report_leaves), (&[][..], Some(LEAVES as u64)));
+        assert_eq!(report.coverage.lacks_answers, is_missing);
+    }
+}
+
 /// Each case also adds rake after the audit has read the sums, so only a second comparison has a finding.
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_repeats_a_comparison_only_if_it_is_unreliable() {

@@ -69,7 +69,9 @@ impl DealerAnswers {
 
         let mut differences = counts.describe_differences(inputs.store).await?;
         if has_intact_reports {
-            differences.extend(reports?.describe_differences());
+            let reports = reports?;
+            findings.coverage().lacks_answers = !reports.is_complete;
+            differences.extend(reports.describe_differences());
         }
         for what in differences {
             findings.add(Finding::Record { at: FindingLocation::default(), what: format!("{what}. {ADVICE}") });

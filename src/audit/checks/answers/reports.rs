@@ -15,7 +15,11 @@ use crate::reports::{Balances, BalancesReport, Period, PeriodBooks, ReadTime, Sn
 use crate::store::StoreError;
 use crate::store::reports::{Figure, ReportStore};
 
-pub struct ReportAnswers(BTreeMap<Currency, Answers>);
+pub struct ReportAnswers {
+    by_currency: BTreeMap<Currency, Answers>,
+    /// Whether every currency has its answers.
+    pub is_complete: bool,
+}
 
 /// The answers for one currency.
 struct Answers {
@@ -35,10 +39,10 @@ impl ReportAnswers {
         now: Micros,
     ) -> Result<ReportAnswers, StoreError> {
         let mut by_currency = BTreeMap::new();
-        for currency in currencies {
-            match Answers::read(store, &currency, now).await {
-                Ok(answers) => by_currency.extend(answers.map(|answers| (currency, answers))),
-                // A dealer would give no answer either. The check of the reports says why, unless it is a rebuild.
+        for currency in &currencies {
+            match Answers::read(store, currency, now).await {
+                Ok(answers) => by_currency.extend(answers.map(|answers| (currency.clone(), answers))),
+                // A dealer would give no answer either, so this is no finding.
                 Err(
                     StoreError::Busy
                     | StoreError::NewerFormat { .. }
@@ -48,12 +52,14 @@ impl ReportAnswers {
                 Err(error) => return Err(error),
             }
         }
-        Ok(ReportAnswers(by_currency))
+        let is_complete = currencies.iter().all(|currency| by_currency.contains_key(currency));
+        Ok(ReportAnswers { by_currency, is_complete })
     }
 
     /// Adds the log's entry at `index` to the replay's figures.
     pub fn add_entry(&mut self, index: u64, entry: BooksEntry<'_>) {
-        let Some(Answers { books_entries, replayed_books, balances, .. }) = self.0.get_mut(entry.currency) else {
+        let Some(Answers { books_entries, replayed_books, balances, .. }) = self.by_currency.get_mut(entry.currency)
+        else {
             return;
         };
         if index < *books_entries {
@@ -78,7 +84,7 @@ impl ReportAnswers {
 
     pub fn describe_differences(&self) -> Vec<String> {
         let mut differences = Vec::new();
-        for (currency, Answers { books, replayed_books, balances, .. }) in &self.0 {
+        for (currency, Answers { books, replayed_books, balances, .. }) in &self.by_currency {
             let currency = in_currency(currency.as_str());
             let [answer, replayed] = [books, replayed_books].map(PeriodBooks::total);
             if (answer.opening, answer.movements) != (replayed.opening, replayed.movements) {

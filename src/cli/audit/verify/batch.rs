@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use super::folders::InputFiles;
+use super::gaps::HandNumbers;
 use super::{cuts, explanation, hand_list, truncate_error};
 use crate::cli::exit::{CLEAN, FINDING, UNUSABLE};
 use crate::cli::output::warn;
@@ -46,6 +47,9 @@ pub(super) fn run(paths: &[PathBuf], receipt_files: &[PathBuf], trusted: Trusted
     // Summarise unless the user named exactly one file. For a folder, the found files differ from `paths`.
     let needs_summary = found.files != paths || paths.len() > 1;
     if needs_summary {
+        for line in batch.numbers.describe_gaps() {
+            say!("{line}");
+        }
         say!("{}", batch.counts.format_summary(found.skipped.len()));
         if trusted.receipts.is_some() || batch.has_pledge {
             batch.print_cut_summary(paths, &hands_without_receipt);
@@ -65,6 +69,7 @@ struct Batch<'a> {
     /// The deal of each hand whose evidence is proved, and the keys that signed the evidence.
     deals: BTreeMap<HandId, (Deal, Vec<String>)>,
     joined: CrossCheck<&'a Path>,
+    numbers: HandNumbers,
     tally: Tally,
     /// Whether any proved hand contains a pledge.
     has_pledge: bool,
@@ -152,6 +157,7 @@ impl<'a> Batch<'a> {
             return say!("{}", explanation::describe_signers(&checked.logged.signers));
         }
         self.counts.proved += 1;
+        self.numbers.add(checked.start.table, checked.hand.opening().number);
         self.tally.add_proved_hand(&checked, self.trusted.receipts.unwrap_or(Receipts::NONE));
         self.has_pledge |= checked.hand.pledges().next().is_some();
         for warning in &checked.warnings {

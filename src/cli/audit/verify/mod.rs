@@ -5,6 +5,7 @@ mod batch;
 mod cuts;
 mod explanation;
 mod folders;
+mod gaps;
 pub(in crate::cli) mod hand_list;
 
 use std::fmt::Display;
@@ -40,6 +41,9 @@ Otherwise the proof file is UNCHECKED, because anybody can write such a file.
 
 Files are also compared with each other. A line that begins with WARNING reports a possible sign of fraud, such as an
 early time-out. Warnings do not change the exit code.
+
+For a folder or several files, the gaps in each table's hand numbers are listed. They are no failure, because a player
+has evidence only of her own hands. A folder cannot prove that it is complete.
 
 With --receipts, each hand's cut is graded as full, partial or none. For a folder or several files, a summary states how
 far the house could have shifted your results, and lists the hands that were not counted. A receipt without evidence

@@ -165,6 +165,20 @@ fn assert_conflicts_are_detected(verifier: Verifier) {
 }
 
 #[test]
+fn folder_names_its_gaps_and_does_not_claim_to_be_complete() {
+    for (number, gap) in [(2, None), (5, Some("hands 1 to 5: no proof of 2 to 4.\n"))] {
+        let [first, mut last] = two_hands();
+        last.hand.opening().number = number;
+        let files = [first.evidence_json(&last), last.evidence_json(&first)];
+
+        let out = assert_verdicts(Verifier::Rust, &[&files[0], &files[1]], &["PROVED"; 2]);
+
+        assert!(out.contains("A folder cannot prove that it is complete"), "{out}");
+        assert!(gap.map_or(!out.contains("no proof of"), |gap| out.contains(gap)), "{out}");
+    }
+}
+
+#[test]
 fn proof_file_is_checked_against_evidence_of_same_hand() {
     assert_proofs_are_compared_with_evidence(Verifier::Rust);
 }
