@@ -143,6 +143,8 @@ class Program(Room):
             self.assertEqual(read_players(file), {"zoe": "Zoë Lee", "bob": ""})
         file.write_bytes(text.encode("cp1252"))
         self.assertRaisesRegex(ValueError, "players .* Save it as UTF-8", read_players, file)
+        file.write_text("zoe,Zoë Lee\n", encoding="utf-8")
+        self.assertRaisesRegex(ValueError, "A space separates the name from the id", read_players, file)
 
     def check_evidence(self) -> None:
         """Both verifiers prove the first and the last hand of a player with a name that is not ASCII."""

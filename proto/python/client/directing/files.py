@@ -34,6 +34,9 @@ def read_players(path: Path) -> dict[str, str]:
         player, *words = line.split()
         is_valid_id = re.fullmatch("[!-~]{1,64}", player) and player != "house"
         if not is_valid_id or player in players:
-            raise ValueError(f"{path}:{number}: an id has 1 to 64 ASCII characters, occurs once, and is not `house`")
+            raise ValueError(
+                f"{path}:{number}: an id has 1 to 64 ASCII characters, occurs once, and is not `house`. "
+                "A space separates the name from the id, as in `zoe Zoë Lee`"
+            )
         players[player] = " ".join(words)
     return players
