@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::io::{ErrorKind, IsTerminal, Write};
+use std::sync::Once;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tracing::Level;
@@ -41,6 +42,14 @@ pub(super) fn warn(line: &str) {
 pub(super) fn advise(line: &str) {
     if std::io::stderr().is_terminal() {
         warn(line);
+    }
+}
+
+/// Warns of a sum that has reached the limit of the API, once for the whole command.
+pub(super) fn warn_if_capped(is_capped: bool) {
+    static WARNING: Once = Once::new();
+    if is_capped {
+        WARNING.call_once(|| warn("warning: a sum is capped at the limit of 64 bits, so the true sum may be larger"));
     }
 }
 

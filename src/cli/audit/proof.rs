@@ -6,6 +6,7 @@ use anyhow::Context;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::source::warn_if_not_dealt_in;
 use super::verify::FORMAT;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database;
@@ -198,6 +199,12 @@ async fn proofs_from_service(args: &ProofArgs, address: &Address) -> anyhow::Res
     let hand = resolve_hand_id(args, &mut client).await?;
     let request = pb::GetCardProofsRequest { hand_id: hand.to_string(), as_player };
     let response = client.fairness.get_card_proofs(request).await?.into_inner();
+    if let Some(player) = &args.player {
+        let request = pb::GetHandRequest { hand_id: hand.to_string(), as_player: String::new() };
+        if let Some(view) = client.dealer.get_hand(request).await.ok().and_then(|it| it.into_inner().hand) {
+            warn_if_not_dealt_in(&view, player);
+        }
+    }
 
     let header = ProofHeader::new(hand, &response.commitment.unwrap_or_default().deck_root);
     let mut proofs = Proofs::new();

@@ -1,5 +1,6 @@
 //! The source from which a command reads hands: a running service, or a database that the command opens directly.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
@@ -7,11 +8,14 @@ use anyhow::{Context, anyhow};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::deck_keys;
+use crate::cli::output::warn;
 use crate::client::{self, Address, Call, Client, Status};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks};
+use crate::engine::PlayerId;
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
+use crate::ledger::TableId;
 use crate::store::StoreError;
 use crate::world::World;
 use crate::{grpc, pb, tlog};
@@ -111,6 +115,27 @@ impl HandSource {
         Ok(Some(info.caller_name).filter(|name| !name.is_empty()))
     }
 
+    /// Explains an empty result by failing if there is no such table. Any other error says nothing about the result.
+    pub async fn refuse_unknown_table(&self, table: Option<TableId>) -> anyhow::Result<()> {
+        let Some(table) = table else { return Ok(()) };
+        match self.call(pb::GetTableRequest { table_id: table.to_string(), ..Default::default() }).await {
+            Err(error) if error_reason(&error) == "TABLE_NOT_FOUND" => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// Warns of a misspelt ID, which selects no hand and no hidden card. Every player has a wallet.
+    pub async fn warn_of_unknown_players(&self, players: [Option<&PlayerId>; 2]) {
+        for player in BTreeSet::from_iter(players.into_iter().flatten().map(PlayerId::as_str)) {
+            let player_id = player.to_owned();
+            let request =
+                pb::ListWalletsRequest { player_id, all_currencies: true, page_size: 1, ..Default::default() };
+            if self.call(request).await.is_ok_and(|page| page.wallets.is_empty()) {
+                warn(&format!("{player} has no wallet: check the spelling of the ID (case matters)"));
+            }
+        }
+    }
+
     pub async fn close(self) {
         if let Location::Database { dealer, .. } = self.location {
             dealer.store().close().await;
@@ -145,4 +170,11 @@ impl HandSource {
 /// Returns the error reason of the gRPC status in `error`, or an empty string if there is none.
 pub(super) fn error_reason(error: &anyhow::Error) -> String {
     error.downcast_ref().map_or_default(client::reason)
+}
+
+/// Warns that the view of `player` is the public one, if she was not dealt into `hand`.
+pub(super) fn warn_if_not_dealt_in(hand: &pb::Hand, player: &str) {
+    if hand.players.iter().all(|dealt| dealt.player_id != player) {
+        warn(&format!("{player} was not dealt into this hand, so only public cards are included (case matters)"));
+    }
 }

@@ -11,11 +11,11 @@ use super::service::{Pages, Service};
 use crate::cli::args::times::{Period, format_local_time};
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
-use crate::cli::output::{advise, warn, write};
+use crate::cli::output::{advise, warn, warn_if_capped, write};
 use crate::client::ListCall;
 use crate::engine::PlayerId;
 use crate::lists::table_names::find_named_tables;
-use crate::lists::{Cell, Column, csv_header, csv_line, csv_row};
+use crate::lists::{Cell, Column, csv_header, csv_line, csv_row, has_capped_sum, is_capped};
 use crate::pb;
 use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_rtl};
 
@@ -161,6 +161,7 @@ impl ListLayout {
 
     /// Adds a total to the text and JSON output. A CSV list omits totals, so that its columns can be summed.
     pub fn with_total(mut self, key: &'static str, label: &str, value: i64) -> ListLayout {
+        warn_if_capped(is_capped(value));
         self.totals.push(vec![Cell::text(label), Cell::Integer(value)]);
         self.with_json_field(key, value)
     }
@@ -278,6 +279,8 @@ fn format_json_members(fields: &[(&str, Value)]) -> String {
 struct Printer<'a, R> {
     layout: ListLayout,
     format: Format,
+    all_columns: &'a [Column<R>],
+    /// The columns that the format shows.
     columns: Vec<&'a Column<R>>,
     /// CSV or JSON output that has not been written yet.
     buffer: String,
@@ -287,22 +290,23 @@ struct Printer<'a, R> {
 }
 
 impl<'a, R> Printer<'a, R> {
-    fn new(layout: ListLayout, format: Format, columns: &'a [Column<R>]) -> Self {
+    fn new(layout: ListLayout, format: Format, all_columns: &'a [Column<R>]) -> Self {
         // In text output, show the currency column only if the title does not state a currency.
         let is_in_title = layout.fields.iter().any(|(key, value)| *key == "currency" && !value.is_null());
         let is_shown = |column: &Column<R>| column.heading.is_some() && !(is_in_title && column.key == "currency");
-        let columns: Vec<_> = columns.iter().filter(|column| format != Format::Text || is_shown(column)).collect();
+        let columns: Vec<_> = all_columns.iter().filter(|column| format != Format::Text || is_shown(column)).collect();
         let buffer = match format {
             Format::Text => String::new(),
             Format::Csv => csv_header(columns.iter().copied()),
             Format::Json => format!("{{{},\"rows\":[", format_json_members(&layout.fields)),
         };
         let headings = columns.iter().filter_map(|column| column.heading).map(Cell::text).collect();
-        Printer { layout, format, columns, buffer, table: vec![headings], is_empty: true }
+        Printer { layout, format, all_columns, columns, buffer, table: vec![headings], is_empty: true }
     }
 
     fn add(&mut self, row: &R) {
         let ListLayout { zone, names, .. } = &self.layout;
+        warn_if_capped(has_capped_sum(self.all_columns, row));
         let cells = self.columns.iter().map(|column| (column.key, (column.cell)(row)));
         match self.format {
             Format::Text => self.table.push(cells.map(|(_, cell)| cell).collect()),

@@ -40,7 +40,13 @@ pub fn as_sentence(message: &str) -> String {
 pub fn number(number: i64) -> String {
     let digits = number.unsigned_abs().to_string();
     let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
-    format!("{}{}", if number < 0 { "−" } else { "" }, groups.join(","))
+    let sign = match number {
+        i64::MAX => "at least ",
+        i64::MIN => "at most −",
+        _ if number < 0 => "−",
+        _ => "",
+    };
+    format!("{sign}{}", groups.join(","))
 }
 
 /// Adds thousands separators to the amounts in a description of a table's terms. A date keeps its year unchanged.

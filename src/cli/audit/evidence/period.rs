@@ -42,6 +42,11 @@ pub(super) async fn select_hands(
         }));
     }
 
+    if selection.hands.is_empty() && selection.unknown_count == 0 {
+        source.refuse_unknown_table(args.table).await?;
+        source.warn_of_unknown_players([args.player.as_ref(), args.as_player.as_ref()]).await;
+    }
+
     // The newest hands come last, so that they have had time to end.
     selection.hands.reverse();
     say!("Hands {period}: {}.", selection.hands.len() + selection.unknown_count);

@@ -45,16 +45,16 @@ currency in each hand, unless it is the default.
 Cards that the viewer may not see are written as `??`. The database's deck keys are needed only for --as-player and for
 tables with `open_decks`.
 
-The time options accept the same formats as those of `hands` (see `razz-dealer report --help`), but are in UTC unless
-you add --time-zone. On a machine that is not on UTC, --day requires --time-zone.
+The time options accept the same formats as those of `hands` (see `razz-dealer report --help`). On a machine that is not
+on UTC, --day and any date or time without an offset require --time-zone.
 
 The output can also be a pipe or a device. A file is written as .razz-dealer-*.part in the same folder, and renamed when
 it is complete, so an interrupted export leaves no file. Only a crash or SIGKILL leaves a partial file, which you can
 delete. A hand that is damaged, or whose deck key is missing, is skipped. Standard error names up to 80 such hands,
 and gives their number and the first cause.
 
-Exit codes: 0 all hands were written, 2 wrong usage, the file already exists, or a hand cannot be read, 3 the service or
-the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
+Exit codes: 0 all hands were written, 2 wrong usage, no such table, the file already exists, or a hand cannot be read,
+3 the service or the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
 pub struct ExportArgs {
     #[command(flatten)]
     source: SourceArgs,
@@ -90,7 +90,7 @@ pub struct ExportArgs {
     /// Export only hands that began on this day, e.g. yesterday.
     #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
     day: Option<Time>,
-    /// The time zone of --from, --until and --day. Defaults to UTC. Exported times are unchanged.
+    /// The time zone of --from, --until and --day. Exported times are unchanged.
     #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
 }
@@ -195,6 +195,10 @@ async fn export(args: &ExportArgs, source: &HandSource, request: pb::ExportHands
         warn(&format_error_chain(&source.explain(status)));
     }
 
+    if counts == Counts::default() {
+        source.refuse_unknown_table(args.table).await?;
+    }
+    source.warn_of_unknown_players([args.player.as_ref(), args.as_player.as_ref()]).await;
     if args.may_omit_currencies()
         && let Ok(response) = source.call(CurrenciesInUse::request()).await
     {
@@ -224,7 +228,7 @@ fn build_request(args: &ExportArgs) -> anyhow::Result<pb::ExportHandsRequest> {
 }
 
 /// How many hands were exported, and how many were left out because they were voided or could not be read.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Counts {
     written: usize,
     voided: usize,

@@ -1,5 +1,5 @@
-//! Resolves the time range of an export. Unlike the list commands, `export` defaults to UTC, because existing scripts
-//! rely on that.
+//! Resolves the time range of an export. Its times are in UTC, while the list commands use the machine's zone. So
+//! where the two differ, the user must name the zone.
 
 use anyhow::{Context, ensure};
 use jiff::tz::{Offset, TimeZone};
@@ -7,7 +7,6 @@ use jiff::tz::{Offset, TimeZone};
 use super::ExportArgs;
 use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::zone;
-use crate::cli::output::advise;
 use crate::engine::Micros;
 use crate::pb;
 
@@ -35,32 +34,32 @@ impl ExportArgs {
             Bound::Typed(time) => time.resolve(&now).map(|time| Micros(time.as_microsecond())),
             Bound::Distant(time) => Ok(time),
         };
-        Ok([
-            self.from.map(resolve).transpose().context("--from")?,
-            self.until.map(resolve).transpose().context("--until")?,
-        ])
+        let from = self.from.map(resolve).transpose().context("--from")?;
+        let until = self.until.map(resolve).transpose().context("--until")?;
+        ensure!(
+            from.zip(until).is_none_or(|(from, until)| from < until),
+            "the period is empty: --from must be before --until. For one whole day, use --day"
+        );
+        Ok([from, until])
     }
 }
 
-/// Rejects a `--day` that the list commands would read as another period. `--from` and `--until` only get advice,
-/// because the manual's monthly export relies on their dates being in UTC on any machine.
-fn check_default_zone(day: Option<Time>, bounds: [Option<Bound>; 2]) -> anyhow::Result<()> {
-    if day.is_some() {
-        let now = now_in(zone::system_zone())?;
-        let (local, at) = (now.time_zone(), now.timestamp());
-        // A zone such as London's does not count as UTC in winter either, or a nightly job would first fail in spring.
-        let is_utc = local.to_offset(at) == Offset::UTC && local.following(at).next().is_none();
-        let name = zone::name(local);
-        ensure!(
-            is_utc,
-            "--day is ambiguous, because this machine is not on UTC: add --time-zone {name} for the day that `hands` \
-             and `report` use, or --time-zone UTC"
-        );
-    }
+/// Rejects a day or a time that the list commands would read as another period.
+fn check_default_zone(day: Option<Time>, [from, until]: [Option<Bound>; 2]) -> anyhow::Result<()> {
+    let lacks_zone = |time| matches!(time, Some(Bound::Typed(Time::StartOf(_) | Time::Local(_))));
+    let options = [("--day", day.is_some()), ("--from", lacks_zone(from)), ("--until", lacks_zone(until))];
+    let Some((option, _)) = options.into_iter().find(|(_, needs_zone)| *needs_zone) else { return Ok(()) };
 
-    if bounds.iter().any(|time| matches!(time, Some(Bound::Typed(Time::StartOf(_) | Time::Local(_))))) {
-        advise("times and days are in UTC: --time-zone selects another zone");
-    }
+    let now = now_in(zone::system_zone())?;
+    let (local, at) = (now.time_zone(), now.timestamp());
+    // A zone such as London's does not count as UTC in winter either, or a nightly job would first fail in spring.
+    let is_utc = local.to_offset(at) == Offset::UTC && local.following(at).next().is_none();
+    let name = zone::name(local);
+    ensure!(
+        is_utc,
+        "{option} is ambiguous, because this machine is not on UTC: add --time-zone {name} for the period that `hands` \
+         and `report` use, or --time-zone UTC"
+    );
     Ok(())
 }
 

@@ -10,11 +10,11 @@ use crate::audit::ReplayedBooks;
 use crate::cli::args::currencies::describe_currencies;
 use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::{parse_currency, zone};
-use crate::cli::output::{advise, warn};
+use crate::cli::output::{advise, warn, warn_if_capped};
 use crate::engine::Currency;
 use crate::grpc;
 use crate::lists::books::BOOKS;
-use crate::lists::{csv_header, csv_row};
+use crate::lists::{csv_header, csv_row, has_capped_sum};
 use crate::os::files::{self, AtomicFile};
 use crate::record::Micros;
 use crate::reports::{self, Coverage, Finality, PeriodBooks, ReadTime};
@@ -132,6 +132,7 @@ impl BooksFile {
         let coverage = Coverage { entries: 0, pending: 0, unreadable, generation: 0 };
         let mut csv = csv_header(BOOKS);
         for row in rows.iter().map(|row| grpc::books_row(currency, row, coverage)) {
+            warn_if_capped(has_capped_sum(BOOKS, &row));
             csv += &csv_row(BOOKS, &row, &period.zone, &BTreeMap::new());
         }
 

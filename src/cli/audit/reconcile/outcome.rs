@@ -14,7 +14,7 @@ use crate::audit::state::{
 };
 use crate::audit::{Extent, Report, SEED_DAYS, is_about_schema};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::warn;
+use crate::cli::output::{warn, warn_if_capped};
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
 use crate::telemetry::mark_for_stdout;
@@ -227,6 +227,10 @@ impl CheckOutcome {
             [not_rechecked, inputs.describe_skipped_checks(&self.summary), schema, forks, checkpoints.skipped.clone()]
                 .concat();
 
+        // Text has the exact totals of a database. JSON and a service have only 64 bits.
+        let limit = i128::from(i64::MAX);
+        let mut totals = self.currencies.values().chain([&self.chips]);
+        warn_if_capped(totals.any(|chips| *chips == limit || args.json && *chips > limit));
         if args.json {
             say!("{}", escape_json(&self.summary_json(&not_checked).to_string()));
         } else {

@@ -5,7 +5,7 @@ mod text;
 use uuid::Uuid;
 
 use super::opening::{OpeningArgs, open_deck};
-use super::source::{HandSource, SourceArgs};
+use super::source::{HandSource, SourceArgs, warn_if_not_dealt_in};
 use crate::cli::args::database::Mode;
 use crate::cli::args::parse_player;
 use crate::cli::exit::CLEAN;
@@ -48,6 +48,9 @@ pub async fn run(args: &ShowArgs) -> anyhow::Result<u8> {
 async fn render_requested_hand(args: &ShowArgs, source: &HandSource) -> anyhow::Result<String> {
     // Fetch the history before opening the deck, because an opening is recorded permanently even if a later call fails.
     let mut history = fetch_history(args, source).await?;
+    if let (Some(hand), Some(player)) = (&history.hand, &args.as_player) {
+        warn_if_not_dealt_in(hand, player.as_str());
+    }
     let settings = fetch_tournament_settings(&history, source).await.unwrap_or_default();
     let Some(options) = args.opening.build_open_deck_options(source).await? else {
         return Ok(text::render_hand(&history, &settings));

@@ -9,6 +9,7 @@ use crate::lists::reports;
 use crate::pb;
 
 const CAUTION: &str = "A suspicion is a reason to look, never a proof.";
+const NONE_TESTED: &str = "No pair has shared enough hands to be tested.";
 
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let period = scope.period()?;
@@ -27,6 +28,9 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let format = scope.list.format();
     if format == Format::Csv {
         advise(CAUTION);
+        if report.tested_pair_count == 0 {
+            advise(NONE_TESTED);
+        }
     }
     if format != Format::Text {
         return layout
@@ -41,7 +45,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
         lines.extend(pairs.iter().flat_map(describe_pair));
     }
     let conclusion = match (lines.is_empty(), report.tested_pair_count) {
-        (true, 0) => "No pair has shared enough hands to be tested.",
+        (true, 0) => NONE_TESTED,
         (true, _) => "No pair stands out. That does not prove that all are honest.",
         (false, _) => "`razz-dealer show HAND_ID` shows a hand.",
     };

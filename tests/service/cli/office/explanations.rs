@@ -2,12 +2,12 @@
 
 use razz_dealer::pb::RulesPreset::Pokerstars;
 use support::command::run_at_terminal;
-use support::requests::leave_seat;
+use support::requests::{TABLE, deal, leave_seat};
 use support::test_dealer::{TestDb, settings};
 use support::test_server::TestServer;
 use support::wait::eventually;
 
-use super::{OfficeCli, assert_contains};
+use super::{OfficeCli, assert_contains, run_expecting};
 use crate::histories::export::dealer_with_key_file;
 use crate::reports::compare::wait_for_reports;
 
@@ -98,7 +98,6 @@ async fn correct_command_prints_advice_only_at_a_terminal() {
         ("report sessions player-2 --from 2020-01-01 --csv", "any hands outside the period"),
         ("report suspicious --csv", "never a proof"),
         ("report quick-losses --csv", "never a proof"),
-        ("export --format json --out - --from yesterday", "in UTC"),
         ("openings", "no deck openings"),
     ];
 
@@ -106,4 +105,62 @@ async fn correct_command_prints_advice_only_at_a_terminal() {
         assert_eq!(office.run(line, 0).err, "", "{line}");
         assert_contains(&run_at_terminal(&office.command(line)), &[advice]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_command_refuses_an_unknown_table_but_not_an_idle_one() {
+    let db = TestDb::sqlite();
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    server.seat_three(Pokerstars, true).await;
+    let office = OfficeCli(server.address());
+    let folder = tempfile::tempdir().expect("a folder");
+    let period = "--until 2020-01-01T00:00Z";
+    let lines = [
+        format!("hands {period} --table"),
+        format!("transfers {period} --table"),
+        format!("transfers {period} --player player-1 --table"),
+        format!("export --format csv --out file.csv {period} --table"),
+        format!("evidence --out hands {period} --table"),
+        format!("report results {period} --table"),
+        "table-history".to_owned(),
+        "openings --table".to_owned(),
+    ];
+
+    for line in lines {
+        // The refusal comes first, so the export also shows that it leaves no file in the way.
+        for (table, code) in [("00000000-0000-4000-8000-00000000dead", 2), (TABLE, 0)] {
+            let mut command = office.command(&format!("{line} {table}"));
+            command.current_dir(folder.path());
+            let errors = run_expecting(command, code).err;
+            assert_eq!(errors.contains("table"), code == 2, "{line}: {errors}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn misspelt_viewer_and_empty_period_are_named() {
+    let db = TestDb::sqlite();
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    server.seat_three(Pokerstars, true).await;
+    let hand = server.client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand").hand_id;
+    let office = OfficeCli(server.address());
+    let lines = [
+        (format!("show {hand} --as-player"), "was not dealt into"),
+        (format!("proof --hand {hand} --out proofs --player"), "was not dealt into"),
+        ("export --format csv --out - --player".to_owned(), "has no wallet"),
+        ("export --format csv --out - --as-player".to_owned(), "has no wallet"),
+        ("evidence --until 2020-01-01 --out hands --player".to_owned(), "has no wallet"),
+    ];
+
+    for (line, warning) in lines {
+        for (player, is_misspelt) in [("player-1", false), ("Player-1", true)] {
+            let folder = tempfile::tempdir().expect("a folder");
+            let mut command = office.command(&format!("{line} {player}"));
+            command.current_dir(folder.path());
+            let errors = run_expecting(command, 0).err;
+            assert_eq!(errors.contains(warning), is_misspelt, "{line} {player}: {errors}");
+        }
+    }
+    let one_day = "export --format csv --out - --from 2027-01-09 --until 2027-01-09 --time-zone UTC";
+    assert_contains(&office.run(one_day, 2).err, &["the period is empty", "--day"]);
 }

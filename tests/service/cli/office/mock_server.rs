@@ -158,3 +158,23 @@ fn unresponsive_dealer_times_out_with_code_3() {
     let office = OfficeCli(silent.local_addr().expect("an address"));
     assert_contains(&office.run("report suspicious --timeout 1", 3).err, &["within 1s", "--timeout"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn capped_sum_gets_one_warning_in_every_format() {
+    for (sum, warnings) in [(i64::MAX, 1), (i64::MAX - 1, 0)] {
+        let totals = start_mock(move |_: pb::GetBooksRequest| {
+            Ok(pb::GetBooksResponse { deposits: sum, withdrawals: sum, ..Default::default() })
+        });
+        let rows = start_mock(move |_: pb::ListBalancesRequest| {
+            let balances = vec![pb::PlayerBalance { total: sum, ..Default::default() }; 2];
+            Ok(pb::ListBalancesResponse { balances, ..Default::default() })
+        });
+
+        for (office, line) in [(&totals, "report books"), (&rows, "report balances --at now")] {
+            for format in ["", " --csv", " --json"] {
+                let errors = office.run(&format!("{line} --currency eur{format}"), 0).err;
+                assert_eq!(errors.matches("a sum is capped").count(), warnings, "{line}{format}: {errors}");
+            }
+        }
+    }
+}

@@ -77,7 +77,7 @@ async fn system_time_zone_is_used_and_displayed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn export_of_a_day_needs_a_time_zone_unless_the_machine_is_on_utc() {
+async fn export_of_a_period_needs_a_time_zone_unless_the_machine_is_on_utc() {
     let db = TestDb::sqlite();
     let server = TestServer::with_store(db.store().await).await;
     let office = OfficeCli(server.address());
@@ -86,7 +86,11 @@ async fn export_of_a_day_needs_a_time_zone_unless_the_machine_is_on_utc() {
         ("Europe/London", "--day 2027-01-31", 2),
         ("Etc/GMT+5", "--day yesterday", 2),
         ("Asia/Tokyo", "--day 2027-01-31 --time-zone UTC", 0),
-        ("Asia/Tokyo", "--from 2027-01-31", 0),
+        ("Asia/Tokyo", "--from 2027-01-31", 2),
+        ("Asia/Tokyo", "--from 2027-01-30T00:00Z --until 2027-01-31T18:00", 2),
+        ("Asia/Tokyo", "--from 2027-01-31 --time-zone UTC", 0),
+        ("Asia/Tokyo", "--from 2020-01-31T00:00Z --until 12h", 0),
+        ("Etc/UTC", "--from 2027-01-31", 0),
         ("Etc/UTC", "--day 2027-01-31", 0),
         ("Atlantic/Reykjavik", "--day 2027-01-31", 0),
         ("", "--day yesterday", 0),

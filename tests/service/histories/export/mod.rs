@@ -274,7 +274,7 @@ async fn export_command_writes_each_format() {
     }
 
     // A period may be empty, but must be valid.
-    let ended = export("csv", &folder.path().join("none.csv").display().to_string(), &["--until", "2020-01-01"]);
+    let ended = export("csv", &folder.path().join("none.csv").display().to_string(), &["--until", "2020-01-01T00:00Z"]);
     assert!(ended.out.starts_with("0 hands in "), "{}{}", ended.out, ended.err);
     assert_eq!(export("phh", "-", &["--from", "soon"]).code, Some(2));
 }
