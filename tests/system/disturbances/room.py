@@ -35,8 +35,8 @@ CERTIFICATE = """req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -pke
     -addext subjectAltName=DNS:api.poker.example,IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3"""
 
 
-def run(*command: str) -> str:
-    ended = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+def run(*command: str, seconds: int = PATIENCE_SECONDS) -> str:
+    ended = subprocess.run(command, capture_output=True, text=True, timeout=seconds, check=False)
     assert ended.returncode == 0, f"{command}: {ended.stderr}"
     return ended.stdout
 

@@ -18,6 +18,8 @@ BOTH_DEALERS = ",".join(map(address_of, DISTURBED))
 PYTHON = [sys.executable, "-B", str(HERE / "gateway.py")]
 ALL = tuple(DISTURBANCES)
 ENDINGS, HANGS = ("stop", "restart", "kill"), ("freeze", "drop")
+# With an empty cache, Go compiles all of gRPC, while other rooms are playing.
+BUILD_SECONDS = 1200
 
 # Each edit replaces a text that occurs exactly once.
 Edits = dict[str, str]
@@ -46,9 +48,9 @@ def go(edits: Edits | None = None) -> list[str]:
     # Debian's gRPC is older than `NewClient`, and keeps its modules in a GOPATH.
     copy_example("gateway.go", {"grpc.NewClient(": "grpc.Dial(", '"gateway/gen': '"play/gen'} | (edits or {}))
     go_in_gopath = "env", "GO111MODULE=off", f"GOPATH={WORK}/go:/usr/share/gocode", "go"
-    run(*go_in_gopath, "vet", "gateway.go")
+    run(*go_in_gopath, "vet", "gateway.go", seconds=BUILD_SECONDS)
     assert not run("gofmt", "-l", str(ROOT / "docs/examples/gateway"))
-    run(*go_in_gopath, "build", "gateway.go")
+    run(*go_in_gopath, "build", "gateway.go", seconds=BUILD_SECONDS)
     return ["./gateway"]
 
 
