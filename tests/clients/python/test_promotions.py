@@ -60,24 +60,29 @@ class Promotions(unittest.TestCase):
 
     def test_rakeback_refuses_a_week_that_has_not_ended(self):
         self.assertRaisesRegex(RuntimeError, "not final", self.pay_rakeback)
-        self.pay_rakeback(days_ago=9)
-
         self.assertEqual(self.balances(), [0, 0, 0, 0])
+
+        # A past week is final, but has no hands. So the job only collects the rake.
+        self.pay_rakeback(days_ago=9)
+        self.assertEqual(self.balances(), [0, 0, 0, 60])
 
     def test_rakeback_of_a_closed_table_is_paid_once_and_waits_for_a_suspension_to_end(self):
         # A sandbox has no hands of a past week.
         self.page["is_final"] = lambda *_: True
         self.wait_for_reports()
+        # With `after_hand`, the dealer would collect the rake by itself.
+        for player in CARDS:
+            self.dealer.leave_seat(table_id=self.table, player_id=player)
         self.dealer.close_table(table_id=self.table)
         self.dealer.suspend_player(player_id="cat", case_id="self-exclusion", reason="Asked for it")
 
         with self.assertLogs(level="WARNING"):
             self.pay_rakeback()
-        self.assertEqual(self.balances(), [6, 6, 0, 60 - 12])
+        self.assertEqual(self.balances(), [540 + 6, 6, 0, 60 - 12])
         self.dealer.reinstate_player(player_id="cat", case_id="self-exclusion", reason="It has ended")
         self.pay_rakeback()
 
-        self.assertEqual(self.balances(), [6, 6, 6, 60 - 18])
+        self.assertEqual(self.balances(), [540 + 6, 6, 6, 60 - 18])
         self.assertEqual(self.dealer.get_books().deposits, 600)
 
     def test_only_the_six_low_that_lost_is_paid(self):
