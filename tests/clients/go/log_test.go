@@ -26,6 +26,9 @@ import (
 // The dealer stores a hash for each 256 leaves. Proofs must cross several of those.
 const deposits = 600
 
+// The deposits are spread evenly before this many hands.
+const hands = 5
+
 func readKey(path string) string {
 	return strings.TrimSuffix(string(must(os.ReadFile(path))), "\n")
 }
