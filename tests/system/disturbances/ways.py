@@ -60,7 +60,8 @@ def java(edits: Edits | None = None) -> list[str]:
     run("javac", "-Xlint:all,-path,-classfile", "-Werror", "-proc:none", *classes, "Gateway.java")
     # Debian's Netty has TLS only through this library, and finds it only under the original name.
     shutil.copy(next(Path("/usr/lib").glob("*/jni/libnetty-tcnative.so")), "libnetty_tcnative.so")
-    return ["java", f"-Djava.library.path={Path.cwd()}", *classes, "Gateway"]
+    # Rooms share /tmp and can have the same process ID. The JVM would warn of that among the gateway's updates.
+    return ["java", "-XX:-UsePerfData", f"-Djava.library.path={Path.cwd()}", *classes, "Gateway"]
 
 
 def node() -> list[str]:
