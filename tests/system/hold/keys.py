@@ -18,7 +18,7 @@ SHARED_FILES = ("deck.key", "tlog.key", "tlog.key.pub", "tlog.key.rotation")
 def distribute(room: Installation) -> None:
     source = room.dealers[0].folder
     shutil.rmtree(room.keys)
-    shutil.copytree(source, room.keys, ignore=shutil.ignore_patterns("*witness*"))
+    shutil.copytree(source, room.keys, ignore=shutil.ignore_patterns("*witness*", "*.part"))
 
     for dealer in filter(None, [*room.dealers[1:], room.absent]):
         for name in SHARED_FILES:
