@@ -5,6 +5,8 @@ use std::time::Duration;
 use razz_dealer::internal::client::reason;
 use razz_dealer::internal::engine::Action;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
+use razz_dealer::internal::store::{Store, StoreError};
+use razz_dealer::internal::world::Stopwatch;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::ServeProcess;
@@ -197,4 +199,30 @@ async fn sessions_ask_postgres_to_detect_a_vanished_dealer_within_a_minute() {
     let dealer = fleet.serve();
 
     dealer.client().await.wallets.deposit(deposit(1, 100)).await.expect("the constraint holds");
+}
+
+/// During a restore, one login can reach the restored database while an earlier one is still being refused.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn failed_login_does_not_hide_a_session_that_may_lead_to_another_database() {
+    let database = Database::create().await;
+    let store = database.store().await;
+    let stamps = store.parts().stamps;
+    let name = database.name();
+    let end_sessions =
+        format!("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = '{name}'");
+    let seen = stamps.read_instance().await.expect("an instance");
+    let since = Stopwatch::start();
+
+    run(&Database::server_url(), &end_sessions).await;
+    eventually("a new session", async || stamps.read_instance().await.ok()).await;
+    assert!(stamps.may_have_left(seen, since));
+
+    run(&Database::server_url(), &format!("ALTER DATABASE {name} ALLOW_CONNECTIONS false")).await;
+    run(&Database::server_url(), &end_sessions).await;
+    let is_refused = |error: StoreError| error.to_string().contains("not currently accepting connections");
+    eventually("a refused login", async || stamps.read_instance().await.is_err_and(is_refused)).await;
+
+    assert!(stamps.may_have_left(seen, since));
+    assert!(!stamps.may_have_left(seen, Stopwatch::start()));
 }

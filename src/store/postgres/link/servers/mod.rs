@@ -69,8 +69,11 @@ pub(crate) struct Servers {
     heartbeats: Vec<mpsc::UnboundedSender<BeatRequest>>,
     cluster: Mutex<ClusterState>,
     in_use: watch::Sender<Option<Primary>>,
-    /// The last attempt to connect to the server in use: the time since it succeeded, or its error.
-    last_connect: Mutex<Result<Stopwatch, String>>,
+    /// The error of the last attempt to connect to the server in use, if it failed.
+    connect_error: Mutex<Option<String>>,
+    /// The time since the newest session was opened. A failed attempt must not reset this, because that session may
+    /// lead to a restored database that nobody has checked yet.
+    since_login: Mutex<Stopwatch>,
     /// The condition of each address.
     conditions: Vec<Mutex<Condition>>,
     /// Whether the latest beat found that the server in use accepts writes.
@@ -101,7 +104,8 @@ impl Servers {
             heartbeats,
             cluster: Mutex::new(ClusterState::new(endpoints.len())),
             in_use: watch::Sender::new(None),
-            last_connect: Mutex::new(Ok(Stopwatch::start())),
+            connect_error: Mutex::default(),
+            since_login: Mutex::new(Stopwatch::start()),
             conditions: endpoints.iter().map(|_| Mutex::default()).collect(),
             beats_succeed: AtomicBool::default(),
             readers: Readers::default(),
@@ -234,7 +238,9 @@ impl Servers {
         // The fault may be in this session alone, for example in a setting that its role had at the login.
         if failure.is_some_and(Failure::may_be_outage) {
             let since_failure = session.since_failure.elapsed().min(RECENT_LOGIN);
-            is_replaced |= session.failures >= MAX_SESSION_FAILURES && self.has_connected_within(since_failure);
+            is_replaced |= session.failures >= MAX_SESSION_FAILURES
+                && self.connect_error().is_none()
+                && self.has_connected_within(since_failure);
             session.failures = session.failures.saturating_add(1);
             session.since_failure = Stopwatch::start();
         }
