@@ -124,7 +124,7 @@ CREATE OR REPLACE FUNCTION known(record bytea) RETURNS bytea
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path FROM CURRENT AS $$
 DECLARE
     format_tag constant integer := 8;
-    newest_format constant integer := 6;
+    newest_format constant integer := 7;
 BEGIN
     IF get_byte(record, 0) = format_tag AND get_byte(record, 1) BETWEEN 1 AND newest_format THEN
         RETURN record;
@@ -287,13 +287,17 @@ RETURN sha256('razz.request.v1'
     || int8send(length(int8send(chips))) || int8send(chips)
     || int8send(length('seizure')) || 'seizure');
 
+-- Returns the id in a wallet's key, where the character U+007F stands for the space in `prize pool`.
+CREATE OR REPLACE FUNCTION owner_of(wallet text) RETURNS text LANGUAGE sql IMMUTABLE PARALLEL SAFE
+RETURN replace(split_part(wallet, ' ', 1), chr(127), ' ');
+
 -- PART 2: The views.
 
 CREATE OR REPLACE VIEW balances AS
 SELECT player_id, currency, sum(in_wallet)::bigint AS in_wallet, sum(at_seats)::bigint AS at_seats,
     sum(in_wallet + at_seats)::bigint AS total
 FROM (
-    SELECT split_part(player, ' ', 1), split_part(player, ' ', 2), balance, 0 FROM public.wallets
+    SELECT owner_of(player), split_part(player, ' ', 2), balance, 0 FROM public.wallets
     UNION ALL
     SELECT player, currency, 0, stack
     FROM public.tables,
@@ -301,18 +305,19 @@ FROM (
     WHERE bank > 0 AND stack > 0
 ) AS chips (player_id, currency, in_wallet, at_seats)
 GROUP BY player_id, currency;
-COMMENT ON VIEW balances IS 'Chips now, by player and currency. The player `house` holds the collected rake.';
+COMMENT ON VIEW balances IS 'Chips now, by player and currency. The player `house` holds the collected rake, and '
+    '`prize pool` the entries of tournaments.';
 COMMENT ON COLUMN balances.currency IS 'Empty for the default currency. Never add up different currencies.';
 COMMENT ON COLUMN balances.at_seats IS 'Includes bets in open hands, and excludes winnings that are not yet settled.';
 
 CREATE OR REPLACE VIEW transfers AS
-SELECT split_part(player, ' ', 1) AS player_id, split_part(player, ' ', 2) AS currency, seq, stored_at AS time,
+SELECT owner_of(player) AS player_id, split_part(player, ' ', 2) AS currency, seq, stored_at AS time,
     CASE
         WHEN seat = 0 THEN 'rake'
         WHEN seat > 0 AND amount < 0 THEN 'buy_in'
         WHEN seat > 0 THEN 'cash_out'
-        WHEN purpose = 1 THEN 'bonus'
-        WHEN purpose = 2 THEN 'refund'
+        WHEN purpose > 0 THEN
+            (ARRAY['bonus', 'refund', 'prize', 'returned_entry', 'entry', 'fee', 'correction', 'guarantee'])[purpose]
         WHEN amount > 0 THEN 'deposit'
         WHEN bytes_in(origin, 'Origin.request_hash') = seizure_hash(player, -amount) THEN 'seizure'
         ELSE 'withdrawal'
@@ -324,8 +329,8 @@ FROM public.wallet_records, LATERAL (SELECT bytes_in(bytes, 'WalletRecord.origin
 WHERE known(bytes) IS NOT NULL; -- This checks the format even if a query selects no decoded column.
 COMMENT ON VIEW transfers IS 'One row for each change of a wallet. The key is player_id, currency, seq.';
 COMMENT ON COLUMN transfers.type IS
-    'deposit, withdrawal, seizure, bonus, refund, buy_in, cash_out or rake. A bonus or refund has a row for the house '
-    'and one for the player. Tournament fees and prizes are withdrawals and deposits.';
+    'deposit, withdrawal, seizure, buy_in, cash_out or rake. Or bonus, refund, prize, returned_entry, entry, fee, '
+    'correction or guarantee, which have a row in each of their two wallets.';
 COMMENT ON COLUMN transfers.amount IS 'What the wallet gained. Negative if it lost chips.';
 COMMENT ON COLUMN transfers.balance IS 'The wallet after this transfer, without chips at seats. Do not sum it.';
 COMMENT ON COLUMN transfers.caller_name IS 'From the token or certificate. NULL for players, or without either.';
@@ -394,7 +399,7 @@ GRANT SELECT ON ALL TABLES IN SCHEMA razz_views TO razz_analyst;
 -- PART 3: Warnings on the dealer's own tables. docs/generate-schema copies them to docs/schema/.
 
 COMMENT ON TABLE public.wallets IS 'A space and the currency can follow the id in player. A plain sum of balance '
-    'mixes currencies, includes the house, and omits chips at seats.';
+    'mixes currencies, includes the house and the prize pool, and omits chips at seats.';
 COMMENT ON TABLE public.wallet_records IS 'A space and the currency can follow the id in player. A plain sum of amount '
     'mixes currencies, and mixes payments with buy-ins and cash-outs.';
 COMMENT ON TABLE public.tables IS 'The stacks exclude the result of an open hand. rake is only the uncollected rake.';

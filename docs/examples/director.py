@@ -13,7 +13,7 @@ Keep these rules when you change it:
 This file has the settings, registration, seating, payments and recovery. The library's `directing` package adds:
 - Dealer, connect, add_access_options: a client that retries forever, and its options.
 - GuardedDealer, HandLostError, WaitReport: notice a restore while the director runs, and print what it waits for.
-- Records: what the dealer has of the tournament. It finds payments by the keys NAME-fee, NAME-refund and NAME-prize.
+- Records: what the dealer has of the tournament. It finds payments by their keys, which `payment_key` builds.
 - expecting: ignores a refusal with one of the given reasons.
 - Terms, read_players, check_wallets, save: the tournament's options, its players, who can pay, and an atomic write.
 - is_suspended, stop_in_outages: read a suspension, and make the clock stop in outages.
@@ -50,6 +50,7 @@ HELP = """\
 input:
   A line of --players looks like `ann Ann Lee`. A display name that the dealer refuses is dropped.
   Text files are UTF-8, or UTF-16 with a byte order mark.
+  Each player pays --fee into the prize pool, and --house-fee to the house, both in --currency.
   --fee and --chips are 1 to 10^12, and --seats is 2 to 8. A small bet is 5 to 10^12, and the ante is a fifth of it.
   --prizes are whole percentages that add up to 100, largest first. Prizes for unfilled places are shared in proportion.
   --token-file is reread when the dealer refuses the token, so replace the file before the token expires.
@@ -70,12 +71,13 @@ other actions by staff:
   If you move a player, it accepts the move and rebalances. If you remove one, it seats them again: suspend instead.
   If you withdraw a player's chips during a move, the others play on, but cannot finish until you return the chips.
   If you use one of its idempotency keys, it switches to KEY~2. A payment of the same amount counts as its own.
-  If a prize does not fit into a wallet, it pays the others and exits with 1. Run it again when there is room.
+  If a prize or a refund does not fit into a wallet, or the pool or the house cannot cover it, the director pays the
+  others, names what is still due, and exits with 1. Run it again when the cause is gone.
 
 suspended players:
   A player who is suspended before their first seat does not play. Any fee is refunded, and the starting chips are
   withdrawn unless withdrawals are blocked. If the block rejects the fee after an attempt has timed out, that attempt
-  can still be booked once the block ends. Look for the request id NAME-fee then, and refund it.
+  can still be booked once the block ends. Look for the request ids NAME-fee/PLAYER and NAME-charge/PLAYER then.
   A player who is suspended later sits out, pays antes, and is moved, ranked and paid as usual. Their fee stays in the
   prize pool. To hold their prize in the wallet, suspend them with block_withdrawals.
 
@@ -103,7 +105,7 @@ class Plan:
     draw: list[str] = field(default_factory=list)
     # Whether the clock stops in outages. None until the tables have that setting. False only in old plans.
     stops_clock: bool | None = False
-    # Who was suspended after the fee, and before the first seat.
+    # Who has paid into the pool but does not play, because of a suspension or the house's fee.
     refunded: list[str] = field(default_factory=list)
     # The number of each table's last hand when hand-for-hand began, and of its hand in each round.
     stopped_at: dict[str, int] = field(default_factory=dict)
@@ -112,6 +114,11 @@ class Plan:
     refused_seats: dict[str, str] = field(default_factory=dict)
     # Each player's place and prize, saved before the first prize is paid.
     results: dict[str, list[int]] = field(default_factory=dict)
+    # The currency of the fees and prizes, and what each player pays to the house.
+    cash: str = ""
+    house_fee: int = 0
+    # False only in old plans, whose fees are withdrawals, and whose prizes are deposits.
+    uses_pool: bool = False
 
     def table_numbers(self) -> dict[str, int]:
         """Returns the number of each table, by table id."""
@@ -120,7 +127,7 @@ class Plan:
 
     def check(self) -> None:
         """Raises ValueError for the mistakes of an edited plan."""
-        kinds = {str: ["name", "resume_token"], list: ["draw", "refunded", "rounds"],
+        kinds = {str: ["name", "resume_token", "cash"], bool: ["uses_pool"], list: ["draw", "refunded", "rounds"],
                  dict: ["entrants", "stopped_at", "refused_seats", "results"]}
         for kind, names in kinds.items():
             for name in names:
@@ -133,12 +140,19 @@ class Plan:
             raise ValueError("`draw` must list each of the `entrants` once")
 
         hand_numbers = [hands.values() for hands in (self.stopped_at, *self.rounds)]
-        for number in chain([self.level_seconds, self.start_time], *hand_numbers, *self.results.values()):
+        numbers = [self.level_seconds, self.start_time, self.house_fee]
+        for number in chain(numbers, *hand_numbers, *self.results.values()):
             if type(number) is not int:
                 refuse_number(json.dumps(number))
 
     def save(self, path: Path) -> None:
         directing.save(path, asdict(self))
+
+    def payment(self, kind: str, player: str, amount: int, reference: str) -> dict[str, Any]:
+        """Returns the fields that the requests of all payments in cash have."""
+        key = directing.payment_key(self.name, kind, player) if self.uses_pool else f"{self.name}-{kind}"
+        return {"player_id": player, "amount": amount, "currency": self.cash, "reference": f"{self.name}: {reference}",
+                "request_id": key}
 
     def settings(self, table_number: int) -> razz.TableSettings:
         length = Duration(seconds=self.level_seconds)
@@ -225,7 +239,7 @@ class Recovery:
         for table in self.found.tables.values():
             if table.table_id not in self.found.closed and not table.closing:
                 self.dealer.close_table(table_id=table.table_id, after_hand=True, request_id="close-after-restore")
-        pay(self.dealer, plan)
+        pay(self.dealer, plan, due=[])
 
     def prepare(self) -> None:
         """Makes the plan and the database agree, so that the tournament can be played from there."""
@@ -269,21 +283,26 @@ class Recovery:
 
     def take_lost_fees(self) -> None:
         plan = self.plan
-        unpaid = sorted(self.players() - self.found.fees.keys())
+        owed = {player: plan.terms.fee * (player not in self.found.fees)
+                + plan.house_fee * (player not in self.found.charges) for player in self.players()}
+        unpaid = sorted(player for player, amount in owed.items() if amount)
         suspended = [player for player in unpaid if directing.is_suspended(self.dealer, player)]
         if suspended and self.found.tables:
             self.give_up(f"the database has lost the fees of {' '.join(suspended)}, who are suspended")
 
         unpaid = [player for player in unpaid if player not in suspended]
-        short = [one for one in unpaid if self.dealer.get_wallet(player_id=one).wallet.balance < plan.terms.fee]
+        short = [one for one in unpaid
+                 if self.dealer.get_wallet(player_id=one, currency=plan.cash).wallet.balance < owed[one]]
         if short and not self.args.demo:
-            self.give_up(f"the database lacks the fees of {' '.join(short)}, who cannot pay {plan.terms.fee} in the "
-                         "default currency. Check the address, repeat their lost deposits, and run this again")
+            self.give_up(f"the database lacks the fees of {' '.join(short)}, who cannot pay in "
+                         f"{directing.describe_currency(plan.cash)}. Check the address, repeat their lost deposits, "
+                         "and run this again")
 
         plan.refunded += suspended
         for player in unpaid:
             print(f"The database has lost the fee of {player}, so it is taken again", file=sys.stderr)
             take_fee(self.dealer, plan, player, self.args.demo)
+            take_house_fee(self.dealer, plan, player)
 
     def forget_lost_rounds(self) -> None:
         """Drops the saved hand-for-hand rounds whose hands the database no longer has."""
@@ -330,6 +349,8 @@ class Director:
         self.breaking: list[str] = []
         self.hands_ended = dict.fromkeys(self.table_numbers, 0)
         self.places = directing.Places()
+        # The refunds that were refused. The next run tries them again.
+        self.due: list[str] = []
         self.entries = self.read_feed()
 
     def run(self) -> None:
@@ -346,7 +367,7 @@ class Director:
         prizes = directing.prizes(ranking, plan.terms.fee * len(self.players), plan.terms.prizes)
         plan.results = {player: [place, prize] for place, player, prize in prizes}
         plan.save(self.state)
-        pay(self.dealer, plan)
+        pay(self.dealer, plan, self.due)
 
     def start(self) -> None:
         plan = self.plan
@@ -384,7 +405,6 @@ class Director:
         self.dealer.deposit(player_id=player.id, amount=terms.chips, currency=name,
                             reference=f"{name}: starting chips", request_id=f"{name}-chips")
 
-        has_lost_fee = player.id in self.plan.refunded and player.id not in self.found.fees
         if player.id not in self.plan.refunded:
             with directing.expecting("PLAYER_SUSPENDED"):
                 self.seat(player)
@@ -392,17 +412,17 @@ class Director:
             self.plan.refunded.append(player.id)
             self.plan.save(self.state)
 
-        # The player is suspended, and does not play.
+        # The player does not play, and gets back what the dealer has booked. A restore may have lost the fee.
         del self.players[player.id]
-        if not has_lost_fee:
-            self.dealer.deposit(player_id=player.id, amount=terms.fee, reference=f"{name}: refund",
-                                request_id=f"{name}-refund")
+        for kind, paid, amount in ("refund", "fee", terms.fee), ("rebate", "charge", self.plan.house_fee):
+            if self.found.find_payment(paid, player.id):
+                self.due += pay_player(self.dealer, self.plan, kind, player.id, amount, "refund")
 
         # If withdrawals are blocked, the chips stay in the wallet. They have no value.
         with directing.expecting("PLAYER_SUSPENDED", "BALANCE_TOO_LOW"):
             self.dealer.withdraw(player_id=player.id, amount=terms.chips, currency=name,
                                  reference=f"{name}: unused chips", request_id=f"{name}-unused")
-        print(f"{player.id} is suspended, and gets the fee back")
+        print(f"{player.id} does not play, and gets the fee back")
 
     def read_feed(self) -> Iterator[razz.LogEntry]:
         for entry in self.dealer.entries(self.plan.resume_token, self.table_numbers):
@@ -608,22 +628,37 @@ class Director:
                                    request_id=f"leave-{player.number}-{player.seats_taken}")
 
 
-def pay(dealer: Dealer, plan: Plan) -> None:
-    unpaid = []
+def pay_player(dealer: Dealer, plan: Plan, kind: str, player: str, amount: int, reference: str) -> list[str]:
+    """Pays a prize, a refund, or the house's rebate. Returns a description of the payment if it is still due."""
+    payment = plan.payment(kind, player, amount, reference)
+    payer = "the house" if kind == "rebate" else "the prize pool"
+    causes = {"CHIP_LIMIT_REACHED": "the wallet is too full", "BALANCE_TOO_LOW": f"{payer} has too few chips"}
+    try:
+        if not plan.uses_pool:
+            dealer.deposit(**payment)
+        elif kind == "rebate":
+            dealer.pay_from_house(type=razz.TRANSFER_TYPE_REFUND, **payment)
+        elif kind == "refund":
+            dealer.pay_from_pool(type=razz.TRANSFER_TYPE_RETURNED_ENTRY, **payment)
+        else:
+            dealer.pay_from_pool(type=razz.TRANSFER_TYPE_PRIZE, **payment)
+    except razz.RazzError as error:
+        if error.reason not in causes:
+            raise
+        return [f"{amount} for {player} ({reference}), because {causes[error.reason]}"]
+    return []
+
+
+def pay(dealer: Dealer, plan: Plan, due: list[str]) -> None:
+    """Pays the prizes. Exits with 1 if any of them is refused, or if earlier payments are `due`."""
     by_place = sorted((place, player, prize) for player, (place, prize) in plan.results.items())
     for place, player, prize in by_place:
-        try:
-            if prize:
-                dealer.deposit(player_id=player, amount=prize, reference=f"{plan.name}: place {place}",
-                               request_id=f"{plan.name}-prize")
-        except razz.RazzError as error:
-            if error.reason != "CHIP_LIMIT_REACHED":
-                raise
-            unpaid.append(player)
+        if prize:
+            due = due + pay_player(dealer, plan, "prize", player, prize, f"place {place}")
         print(f"Place {place}: {player} wins {prize}")
 
-    if unpaid:
-        sys.exit(f"These wallets are too full for a prize: {' '.join(unpaid)}. Withdraw chips, and run this again.")
+    if due:
+        sys.exit("\n  ".join(["These payments are still due. Remove the cause, and run this again:", *due]))
 
 
 def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
@@ -637,12 +672,17 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
     with directing.expecting("TABLE_NOT_FOUND"):
         dealer.close_table(table_id=table_id_of(args.name, 0), request_id="close")
 
+    # The dealer would refuse the tables only after the fees are taken.
+    if any(found.declared for found in dealer.each.list_currencies(currency=args.name)):
+        sys.exit(f"{args.name} is one of the room's cash currencies. Choose another name.")
+
     tables = dealer.each.list_tables(currency=args.name, include_closed=True)
     if any(table.table_id == table_id_of(args.name, 1) for table in tables):
         sys.exit(f"The name {args.name} was used before. Choose a new one, or continue with its plan in --state.")
 
     end_of_feed = next(dealer.feed()).resume_token
-    plan = Plan(args.name, {}, args.level_seconds, end_of_feed, terms, stops_clock=None)
+    plan = Plan(args.name, {}, args.level_seconds, end_of_feed, terms, stops_clock=None,
+                cash=args.currency, house_fee=args.house_fee, uses_pool=True)
     for player, display_name in players.items():
         if directing.is_suspended(dealer, player):
             print(f"{player} is suspended, and does not play")
@@ -650,7 +690,7 @@ def new_plan(dealer: Dealer, args: argparse.Namespace) -> Plan:
             plan.entrants[player] = display_name
 
     if not args.demo:
-        directing.check_wallets(dealer, plan.entrants, terms.fee)
+        directing.check_wallets(dealer, plan.entrants, terms.fee + plan.house_fee, plan.cash)
     plan.save(args.state)
     return plan
 
@@ -682,33 +722,48 @@ def saved_plan(args: argparse.Namespace) -> Plan:
 
     if plan.name != args.name:
         sys.exit(f"{args.state} belongs to the tournament {plan.name}. Name another file with --state.")
-    if plan.terms != Terms.from_options(args):
-        sys.exit(f"{plan.name} has begun with other options. Continue it with: {plan.terms}")
+    if (plan.terms, plan.cash, plan.house_fee) != (Terms.from_options(args), args.currency, args.house_fee):
+        sys.exit(f"{plan.name} has begun with other options. Continue it with: {plan.terms} "
+                 f"--currency={plan.cash} --house-fee {plan.house_fee}")
 
     print(f"Continuing {plan.name} with the players in {args.state}. Other players need a new name.", file=sys.stderr)
     return plan
 
 
 def take_fee(dealer: Dealer, plan: Plan, player: str, is_demo: bool) -> None:
-    name, fee = plan.name, plan.terms.fee
     if is_demo:
-        dealer.deposit(player_id=player, amount=fee, request_id=f"{name}-demo")
+        dealer.deposit(player_id=player, amount=plan.terms.fee + plan.house_fee, currency=plan.cash,
+                       request_id=f"{plan.name}-demo")
 
-    dealer.withdraw(player_id=player, amount=fee, reference=f"{name}: fee", request_id=f"{name}-fee")
+    payment = plan.payment("fee", player, plan.terms.fee, "fee")
+    if plan.uses_pool:
+        dealer.pay_into_pool(type=razz.TRANSFER_TYPE_ENTRY, **payment)
+    else:
+        dealer.withdraw(**payment)
+
+
+def take_house_fee(dealer: Dealer, plan: Plan, player: str) -> None:
+    if plan.house_fee:
+        dealer.pay_to_house(type=razz.TRANSFER_TYPE_FEE, **plan.payment("charge", player, plan.house_fee, "house fee"))
 
 
 def register(dealer: Dealer, plan: Plan, args: argparse.Namespace) -> None:
     """Takes the fees, and draws the order of the players who have paid."""
-    paid = []
-    excuses = {"BALANCE_TOO_LOW": "cannot pay the fee in the default currency", "PLAYER_SUSPENDED": "is suspended"}
+    paid: list[tuple[str, str]] = []
+    cash = directing.describe_currency(plan.cash)
+    excuses = {"BALANCE_TOO_LOW": f"cannot pay the fee in {cash}", "PLAYER_SUSPENDED": "is suspended"}
     for player, display_name in plan.entrants.items():
         try:
             take_fee(dealer, plan, player, args.demo)
             paid.append((player, display_name))
+            take_house_fee(dealer, plan, player)
         except razz.RazzError as error:
             if error.reason not in excuses:
                 raise
             print(f"{player} {excuses[error.reason]}, and does not play")
+            # If only the house's fee was refused, `admit` returns the entry, after the plan has been saved.
+            if (player, display_name) in paid[-1:]:
+                plan.refunded.append(player)
 
     if len(paid) < 2:
         print("Fewer than two have paid. Each line needs an id, and a space before any name.", file=sys.stderr)
@@ -733,6 +788,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--start-in", type=int, default=2, metavar="SECONDS", help="after registration (default: 2)")
     parser.add_argument("--level-seconds", "--level", type=int, metavar="SECONDS",
                         help="the length of each level and break (default: 600, or 2 with --demo)")
+    parser.add_argument("--currency", default="", help="the cash for fees and prizes (default: the default currency)")
+    parser.add_argument("--house-fee", type=int, default=0, metavar="AMOUNT",
+                        help="what each player pays to the house, on top of --fee (default: 0)")
     DEFAULTS.add_options(parser)
 
     args = parser.parse_args()
@@ -742,6 +800,10 @@ def parse_arguments() -> argparse.Namespace:
 
     if not re.fullmatch("[a-z0-9_-]{1,40}", args.name):
         parser.error("the name must have 1 to 40 characters from a-z, 0-9, - and _")
+    if not re.fullmatch("[a-z0-9_-]{0,40}", args.currency) or args.currency == args.name:
+        parser.error("--currency must have up to 40 characters from a-z, 0-9, - and _, and differ from the name")
+    if not 0 <= args.house_fee <= 10**12:
+        parser.error("--house-fee must be 0 to 10^12")
     if not 1 <= args.level_seconds <= 86_400 or not 0 <= args.start_in <= 86_400:
         parser.error("--level-seconds must be 1 to 86400, and --start-in 0 to 86400")
     return args
@@ -753,7 +815,8 @@ def direct(connection: Dealer, plan: Plan, args: argparse.Namespace) -> None:
 
     prizes = {player: prize for player, (_, prize) in plan.results.items()}
     found = Records(dealer, plan.name, table_ids=plan.table_numbers(), players=plan.entrants, fee=plan.terms.fee,
-                    expected_prizes=prizes, resume_token=plan.resume_token)
+                    expected_prizes=prizes, resume_token=plan.resume_token, currency=plan.cash,
+                    house_fee=plan.house_fee, uses_pool=plan.uses_pool)
     plan.resume_token = found.resume_token
 
     recovery = Recovery(dealer, plan, args, found)

@@ -1,15 +1,23 @@
-// Supplies `expectedSeq` for a withdrawal, so that a delayed attempt cannot be booked after a rejection.
+// Supplies `expectedSeq` for a payment from a wallet, so that no delayed attempt is booked after a rejection.
 
 import { create, isMessage, type Message } from "@bufbuild/protobuf";
 import type { RazzError } from "./errors.js";
 import type { GetWalletRequest, GetWalletResponse, WithdrawRequest } from "./gen/api.js";
-import { GetWalletRequestSchema, WithdrawRequestSchema } from "./gen/api.js";
+import {
+  GetWalletRequestSchema,
+  PayIntoPoolRequestSchema,
+  PayToHouseRequestSchema,
+  WithdrawRequestSchema,
+} from "./gen/api.js";
 import { MAX_DELAY_MS } from "./retry.js";
 
 const FIRST_SPREAD_MS = 10;
 
+type DebitRequest = Pick<WithdrawRequest, "playerId" | "currency" | "expectedSeq">;
+
 /**
- * The state of a withdrawal whose caller has set no `expectedSeq`. It modifies the request.
+ * The state of a withdrawal, or of another payment from a wallet, whose caller has set no `expectedSeq`. It modifies
+ * the request.
  *
  * Every attempt has the same `requestId`. The dealer recognises a retry whatever its `expectedSeq` is, so the payment
  * is booked at most once. Each role that may withdraw from a wallet may also read it.
@@ -17,12 +25,15 @@ const FIRST_SPREAD_MS = 10;
 export class Withdrawal {
   private spreadMs = FIRST_SPREAD_MS;
 
-  private constructor(private readonly request: WithdrawRequest) {}
+  private constructor(private readonly request: DebitRequest) {}
 
-  /** Returns the state for a withdrawal that lacks `expectedSeq`, and nothing for any other request. */
+  /** Returns the state for such a payment that lacks `expectedSeq`, and nothing for any other request. */
   static of(request: Message): Withdrawal | undefined {
-    const lacksSeq = isMessage(request, WithdrawRequestSchema) && request.expectedSeq === undefined;
-    return lacksSeq ? new Withdrawal(request) : undefined;
+    const isDebit =
+      isMessage(request, WithdrawRequestSchema) ||
+      isMessage(request, PayToHouseRequestSchema) ||
+      isMessage(request, PayIntoPoolRequestSchema);
+    return isDebit && request.expectedSeq === undefined ? new Withdrawal(request) : undefined;
   }
 
   /** Reads the wallet with `getWallet`, if the next attempt needs its `seq`. */

@@ -3,6 +3,7 @@
 mod address;
 mod bearer;
 mod calls;
+mod currencies;
 mod diagnosis;
 mod errors;
 mod follow;
@@ -19,6 +20,7 @@ use std::time::Duration;
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
 pub(crate) use calls::{Call, ListCall};
+pub(crate) use currencies::RoomCurrencies;
 pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
 pub(crate) use errors::{CallError, explain_connection_loss, is_connection_loss, is_unavailable, status_message};
 pub(crate) use follow::{EventTimes, follow_times};

@@ -21,6 +21,7 @@ pub use proxy::ProxyConfig;
 use url::Url;
 pub use webhooks::WebhooksConfig;
 
+use crate::engine::Currency;
 use crate::os::PATH_LIST_SEPARATOR;
 
 /// The database that `serve` uses if none is given.
@@ -95,6 +96,13 @@ pub struct ServeConfig {
     )]
     pub database: String,
 
+    /// A cash currency of the room, such as eur, or `(default)` for the default one. For several, repeat the option or
+    /// separate them with commas. The room then refuses a deposit or a cash table in any other, except in `trial` and
+    /// for a tournament that has a table. Give all dealers the same list. Without it, any name is accepted.
+    #[arg(long, env = "RAZZ_CASH_CURRENCY", value_name = "CURRENCY", value_delimiter = ',',
+          value_parser = parse_cash_currency)]
+    pub cash_currency: Vec<String>,
+
     /// The connection counts and time limits for Postgres.
     #[command(flatten)]
     pub postgres: PostgresConfig,
@@ -168,6 +176,22 @@ pub struct ServeConfig {
     /// Write each log line as a JSON object.
     #[arg(long, env = "RAZZ_LOG_JSON", value_parser = parse_switch)]
     pub log_json: bool,
+}
+
+impl ServeConfig {
+    /// Returns the declared currencies. Empty values are skipped, because scripts often pass on unset variables.
+    pub(crate) fn cash_currencies(&self) -> impl Iterator<Item = Currency> {
+        let labels = self.cash_currency.iter().filter(|label| !label.is_empty());
+        labels.map(|label| Currency::new(label).unwrap_or_default())
+    }
+}
+
+fn parse_cash_currency(text: &str) -> Result<String, &'static str> {
+    match text.trim() {
+        "default" => Err("expected \"(default)\" with its parentheses, which stands for the default currency"),
+        label if label == Currency::DEFAULT_LABEL || Currency::new(label).is_some() => Ok(label.to_owned()),
+        _ => Err("expected 1 to 40 characters from a-z, 0-9, \"-\" and \"_\", or \"(default)\""),
+    }
 }
 
 /// The keys that encrypt decks. An open hand cannot continue without its key. Back up the keys, but not in the same

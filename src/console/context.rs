@@ -42,12 +42,19 @@ pub(super) struct PageContext {
     lease: Lease,
 }
 
-/// The currencies that a room or a player uses. The most used come first.
+/// The cash currencies that a room or a player uses.
 #[derive(Clone, Default)]
 pub(super) struct CurrencyList {
+    /// The room's main currencies come first, and among them the most used.
     pub names: Vec<String>,
-    /// Whether there may be further currencies.
+    /// Whether there may be further currencies, such as those of tournaments.
     pub is_partial: bool,
+    /// What a command means without a currency.
+    pub implied: Option<String>,
+    /// The number of main currencies.
+    pub main_count: usize,
+    /// Whether the room has declared its currencies, and so takes no new one.
+    pub is_declared: bool,
 }
 
 impl CurrencyList {
@@ -55,14 +62,16 @@ impl CurrencyList {
         self.is_partial || self.names.iter().any(|name| !name.is_empty())
     }
 
-    /// Returns the currency to begin with, if the address names none.
+    /// Returns the currency to begin with, if the address names none. It is never a tournament's.
     pub fn choose<'a>(&'a self, remembered_label: &'a str) -> &'a str {
         let remembered = if remembered_label == DEFAULT_CURRENCY { "" } else { remembered_label };
-        let is_offered = self.is_partial || self.names.iter().any(|name| name == remembered);
-        if !remembered_label.is_empty() && is_offered {
+        if !remembered_label.is_empty() && self.names.iter().any(|name| name == remembered) {
             remembered
+        } else if self.main_count > 1 {
+            // Unlike a command, a page shows the choice, so it can begin with the most used.
+            &self.names[0]
         } else {
-            self.names.first().map_or("", String::as_str)
+            self.implied.as_deref().unwrap_or_default()
         }
     }
 }

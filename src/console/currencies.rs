@@ -36,8 +36,8 @@ pub(super) async fn select_currency(page: &mut PageContext) {
     } else if page.currency().is_empty() && needs_label(page, &player).await {
         // A script that downloads a file sees no list, so its currency must not change with the number of wallets.
         let is_file = page.path.rsplit_once('.').is_some_and(|(_, extension)| extension == "csv");
-        let is_default = is_file && page.currencies.names.iter().any(String::is_empty);
-        let currency = if is_default { "" } else { page.currencies.choose(&page.remembered_currency) };
+        let implied = page.currencies.implied.as_deref().filter(|_| is_file);
+        let currency = implied.unwrap_or_else(|| page.currencies.choose(&page.remembered_currency));
         page.params.set("currency", currency_label(currency));
     }
 }

@@ -11,10 +11,11 @@ use maud::Markup;
 use url::form_urlencoded;
 
 use crate::client::{Problem, ProblemKind};
+use crate::engine::Currency;
 
 /// The label that pages show for the default currency, which has no name. The label is not a valid currency name, so it
 /// cannot clash with another currency.
-pub(super) const DEFAULT_CURRENCY: &str = "(default)";
+pub(super) const DEFAULT_CURRENCY: &str = Currency::DEFAULT_LABEL;
 const MAX_FORM_BYTES: usize = 32 * 1024;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -12,7 +12,7 @@ use crate::identity::Role;
 use crate::text;
 
 /// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
-const SUCCESS_NOTICES: [(&str, &str); 27] = [
+const SUCCESS_NOTICES: [(&str, &str); 33] = [
     ("new-game", "The game is ready. Go back to the invitations, and show each player their code."),
     ("create-table", "The table is open."),
     ("change-table", "The settings are saved. Stakes, rules and rake apply from the next hand."),
@@ -37,6 +37,12 @@ const SUCCESS_NOTICES: [(&str, &str); 27] = [
     ("end-lease", "The lease has ended."),
     ("pay-bonus", "The bonus is booked."),
     ("pay-refund", "The refund is booked."),
+    ("pay-prize", "The prize is booked."),
+    ("return-entry", "The return of the entry is booked."),
+    ("take-fee", "The fee is booked."),
+    ("take-back", "The correction is booked."),
+    ("take-entry", "The entry is booked."),
+    ("pay-guarantee", "The guarantee is booked."),
     ("resume-play", "The end of the stop is recorded."),
     ("first-hand", "You can see no earlier hand at this table."),
     ("last-hand", "You can see no later hand at this table."),

@@ -56,10 +56,10 @@ pub(crate) mod internal {
     pub use super::watch::{HandWatch, TableUpdate, TableWatch};
 }
 
-use crate::engine::{Interruptions, Micros};
+use crate::engine::{Currency, Interruptions, Micros};
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
-use crate::reports::Reports;
+use crate::reports::{Catalogue, Reports};
 use crate::store::{CallReads, Store, StoredHand, StoredTable};
 use crate::tlog::Log;
 use crate::tlog::hold::Guard;
@@ -71,6 +71,7 @@ pub struct Dealer {
     hub: Arc<watch::Hub>,
     log: Arc<Log>,
     reports: Reports,
+    catalogue: Catalogue,
     wallet_locks: command::WalletLocks,
     player_streams: jobs::PlayerStreams,
 }
@@ -109,6 +110,7 @@ impl Dealer {
         Dealer {
             reports: Reports::new(Arc::clone(&log)),
             log,
+            catalogue: Catalogue::default(),
             state: Arc::new(state),
             hub: Arc::default(),
             wallet_locks: command::WalletLocks::new(),
@@ -123,6 +125,13 @@ impl Dealer {
         let log = Arc::new(Log::new(Arc::clone(&self.state.store), keys));
         self.guard().inspect(|guard| log.set_guard(guard));
         Dealer { reports: Reports::new(Arc::clone(&log)), log, ..self }
+    }
+
+    /// Declares the cash currencies. Unless there are none, the dealer refuses deposits and cash tables in others.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_cash_currencies(self, currencies: impl IntoIterator<Item = Currency>) -> Dealer {
+        Dealer { catalogue: Catalogue::new(currencies.into_iter().collect()), ..self }
     }
 
     /// Makes every commit and signature wait until a guard has accepted the database, and returns that guard. It is

@@ -19,6 +19,8 @@ mod status;
 
 pub use access::Callers;
 pub(crate) use convert::books::books_row;
+pub(crate) use convert::currencies::currency_to_proto;
+pub(crate) use convert::payment_type;
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
 pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_counts, audit_warnings,

@@ -2,6 +2,7 @@
 //! a hand is settled (promise 2 in `docs/guarantees.md`).
 
 mod ids;
+mod purposes;
 mod results;
 mod transfers;
 mod wallet_key;
@@ -12,6 +13,7 @@ pub use wallet_key::WalletKey;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
+    pub use super::purposes::{HOUSE, PRIZE_POOL, Party, Purpose};
     pub use super::results::{PlayerResult, results};
-    pub use super::transfers::{HOUSE, Purpose, Transfer, TransferKind, transfer_of};
+    pub use super::transfers::{Transfer, TransferKind, transfer_of};
 }

@@ -3,12 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::{Seq, TableId};
+use super::{HOUSE, Party, Purpose, Seq, TableId};
 use crate::engine::{Chips, Currency, PlayerId, Seat, TableEvent};
 use crate::ledger::WalletKey;
-
-/// The player ID of the house, whose wallet receives the rake.
-pub const HOUSE: &str = "house";
 
 /// A movement of chips into or out of a wallet.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,30 +20,8 @@ pub struct Transfer {
     pub currency: Currency,
     /// The caller's free-text reference for a transfer without a table.
     pub reference: Option<Arc<str>>,
-    /// The player whom the house pays. Only the record of a [`TransferKind::ToPlayer`] has one.
-    pub payee: Option<PlayerId>,
-}
-
-/// The reason for a payment from the house. The values are stored.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Purpose {
-    /// A bonus, such as rakeback or a prize.
-    Bonus = 1,
-    /// A refund of chips that the player has lost.
-    Refund = 2,
-}
-
-impl Purpose {
-    pub(crate) fn from_code(code: i64) -> Option<Purpose> {
-        [Purpose::Bonus, Purpose::Refund].into_iter().find(|purpose| *purpose as i64 == code)
-    }
-
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Purpose::Bonus => "bonus",
-            Purpose::Refund => "refund",
-        }
-    }
+    /// The player on the other side of an internal payment. Only a record of the house or of the pool has one.
+    pub other_player: Option<PlayerId>,
 }
 
 /// The source or destination of a transfer's chips. `seq` identifies the table record that is committed together with
@@ -82,16 +57,24 @@ pub enum TransferKind {
         /// The sequence number of the matching table record.
         seq: Seq,
     },
-    /// Chips enter a player's wallet from the house's.
-    FromHouse(Purpose),
-    /// Chips leave the house's wallet for a player's.
-    ToPlayer(Purpose),
+    /// Chips enter the wallet from another one.
+    Received(Purpose),
+    /// Chips leave the wallet for another one.
+    Paid(Purpose),
 }
 
 impl TransferKind {
+    /// Returns the side of an internal payment that its request names: the player's, or for a guarantee the house's.
+    pub const fn requested_side(purpose: Purpose) -> TransferKind {
+        match purpose.parties() {
+            (_, Party::Player) => TransferKind::Received(purpose),
+            _ => TransferKind::Paid(purpose),
+        }
+    }
+
     /// Whether the wallet gains the chips.
     pub const fn is_gain(&self) -> bool {
-        !matches!(self, TransferKind::Withdrawal | TransferKind::BuyIn { .. } | TransferKind::ToPlayer(_))
+        !matches!(self, TransferKind::Withdrawal | TransferKind::BuyIn { .. } | TransferKind::Paid(_))
     }
 
     /// Returns the kind of a transfer without a table, from the columns of its row. `None` if the purpose is unknown.
@@ -99,13 +82,13 @@ impl TransferKind {
         let Some(code) = purpose else {
             return Some(if amount > 0 { TransferKind::Deposit } else { TransferKind::Withdrawal });
         };
-        Purpose::from_code(code).map(if amount > 0 { TransferKind::FromHouse } else { TransferKind::ToPlayer })
+        Purpose::from_code(code).map(if amount > 0 { TransferKind::Received } else { TransferKind::Paid })
     }
 
-    /// Returns the purpose, if the transfer is a side of a payment from the house.
+    /// Returns the purpose, if the transfer is a side of an internal payment.
     pub const fn purpose(&self) -> Option<Purpose> {
         match *self {
-            TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => Some(purpose),
+            TransferKind::Received(purpose) | TransferKind::Paid(purpose) => Some(purpose),
             _ => None,
         }
     }
@@ -113,10 +96,9 @@ impl TransferKind {
     /// Returns the table involved in the transfer, if any, and the sequence number of its matching record.
     pub const fn table(&self) -> Option<(TableId, Seq)> {
         match *self {
-            TransferKind::Deposit
-            | TransferKind::Withdrawal
-            | TransferKind::FromHouse(_)
-            | TransferKind::ToPlayer(_) => None,
+            TransferKind::Deposit | TransferKind::Withdrawal | TransferKind::Received(_) | TransferKind::Paid(_) => {
+                None
+            }
             TransferKind::BuyIn { table, seq, .. }
             | TransferKind::CashOut { table, seq, .. }
             | TransferKind::Rake { table, seq } => Some((table, seq)),
@@ -135,17 +117,19 @@ impl TransferKind {
 impl Transfer {
     /// Creates a transfer, without a reference, for the wallet identified by `key`.
     pub fn for_wallet(key: &WalletKey, chips: Chips, kind: TransferKind) -> Transfer {
-        Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None, payee: None }
+        Transfer { player: key.owner(), chips, kind, currency: key.currency(), reference: None, other_player: None }
     }
 
-    /// Returns the transfer in the other wallet, if this is a side of a payment from the house.
+    /// Returns the transfer in the other wallet, if this is a side of an internal payment.
     pub fn other_side(&self) -> Option<Transfer> {
-        let (player, kind, payee) = match self.kind {
-            TransferKind::FromHouse(why) => (PlayerId::new(HOUSE)?, TransferKind::ToPlayer(why), Some(&self.player)),
-            TransferKind::ToPlayer(why) => (self.payee.clone()?, TransferKind::FromHouse(why), None),
+        let (other, kind) = match self.kind {
+            TransferKind::Received(why) => (why.parties().0, TransferKind::Paid(why)),
+            TransferKind::Paid(why) => (why.parties().1, TransferKind::Received(why)),
             _ => return None,
         };
-        Some(Transfer { player, kind, payee: payee.cloned(), ..self.clone() })
+        let player = other.id().or_else(|| self.other_player.clone())?;
+        let other_player = (Party::of(self.player.as_str()) == Party::Player).then(|| self.player.clone());
+        Some(Transfer { player, kind, other_player, ..self.clone() })
     }
 
     /// Returns the key of the wallet that the transfer changes.
@@ -174,8 +158,12 @@ impl fmt::Display for Transfer {
             TransferKind::BuyIn { seat, .. } => write!(f, "{chips} from {player} to seat {seat}"),
             TransferKind::CashOut { seat, .. } => write!(f, "{chips} from seat {seat} to {player}"),
             TransferKind::Rake { .. } => write!(f, "{chips} of rake to {player}"),
-            TransferKind::FromHouse(why) => write!(f, "{chips} as a {} from the house to {player}", why.name()),
-            TransferKind::ToPlayer(why) => write!(f, "{chips} as a {} from {player} to a player", why.name()),
+            TransferKind::Received(why) => {
+                write!(f, "{chips} as {} from {} to {player}", why.describe(), why.parties().0.describe())
+            }
+            TransferKind::Paid(why) => {
+                write!(f, "{chips} as {} from {player} to {}", why.describe(), why.parties().1.describe())
+            }
         }?;
         kind.table().map_or(Ok(()), |(table, seq)| write!(f, " (table {table}, record {})", seq.0))
     }
@@ -214,6 +202,6 @@ pub fn transfer_of(currency: &Currency, table: TableId, seq: Seq, event: &TableE
         kind,
         currency: currency.clone(),
         reference: None,
-        payee: None,
+        other_player: None,
     })
 }

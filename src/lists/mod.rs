@@ -22,17 +22,24 @@ pub(crate) struct Column<R> {
     pub key: &'static str,
     /// The column's heading in human-readable output. If `None`, the column appears only in CSV and JSON.
     pub heading: Option<&'static str>,
+    /// Whether human-readable output leaves the column out while it has only zeros or empty text.
+    pub is_rare: bool,
     pub cell: fn(&R) -> Cell,
 }
 
 /// Defines a column that appears in all formats.
 pub(crate) const fn visible_column<R>(key: &'static str, heading: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
-    Column { key, heading: Some(heading), cell }
+    Column { key, heading: Some(heading), is_rare: false, cell }
+}
+
+/// Defines a column that many rooms never fill, such as the prizes of tournaments.
+pub(crate) const fn rare_column<R>(key: &'static str, heading: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
+    Column { key, heading: Some(heading), is_rare: true, cell }
 }
 
 /// Defines a column that appears only in CSV and JSON.
 pub(crate) const fn export_column<R>(key: &'static str, cell: fn(&R) -> Cell) -> Column<R> {
-    Column { key, heading: None, cell }
+    Column { key, heading: None, is_rare: false, cell }
 }
 
 pub(crate) enum Cell {
@@ -54,6 +61,14 @@ pub(crate) enum Cell {
 impl Cell {
     pub fn text(text: &str) -> Cell {
         Cell::Text(text.to_owned())
+    }
+
+    /// Whether the cell is zero or empty text.
+    pub const fn is_blank(&self) -> bool {
+        match self {
+            Cell::Text(text) => text.is_empty(),
+            _ => matches!(self, Cell::Integer(0)),
+        }
     }
 
     pub fn time(time: Option<prost_types::Timestamp>) -> Cell {

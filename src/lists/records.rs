@@ -1,7 +1,7 @@
 //! The columns for lists of recorded data, such as tables, hands, wallets and transfers.
 
 use super::Cell::{self, Absent, Currency, Ids, Integer, TableName};
-use super::{Column, actors, export_column, visible_column};
+use super::{Column, actors, export_column, rare_column, visible_column};
 use crate::pb;
 
 pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
@@ -92,10 +92,11 @@ pub(crate) const ALL_TRANSFER_COLUMNS: &[Column<pb::Transfer>] = &[
         transfer.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)
     }),
     export_column("seized", |transfer| Cell::Boolean(transfer.seized)),
-    export_column("paid_player_id", |transfer| Cell::text(&transfer.paid_player_id)),
+    rare_column("paid_player_id", "To", |transfer| Cell::text(&transfer.paid_player_id)),
+    rare_column("paying_player_id", "From", |transfer| Cell::text(&transfer.paying_player_id)),
 ];
 
-/// The columns of CSV, which end before `seized`. The house's file has all columns, to name the players who were paid.
+/// The columns of CSV, which end before `seized`. The files of the house and the pool have all, to name the players.
 pub(crate) const TRANSFERS: &[Column<pb::Transfer>] = ALL_TRANSFER_COLUMNS.split_at(14).0;
 
 /// The columns that the console's `transfers.csv` has in its released format, up to and including `reference`.

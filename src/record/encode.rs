@@ -215,17 +215,21 @@ fn encode_transfer(transfer: &Transfer) -> pb::Transfer {
 
     let at_table =
         |table: TableId, seq: Seq, seat: i32| pb::AtTable { table_id: table.0.to_vec(), table_seq: seq.0, seat };
+    let player_id = transfer.other_player.as_ref().map_or_default(id);
     let kind = match transfer.kind {
         TransferKind::Deposit => Kind::Deposit(pb::Deposit {}),
         TransferKind::Withdrawal => Kind::Withdrawal(pb::Withdrawal {}),
         TransferKind::BuyIn { table, seq, seat } => Kind::BuyIn(at_table(table, seq, number(seat))),
         TransferKind::CashOut { table, seq, seat } => Kind::CashOut(at_table(table, seq, number(seat))),
         TransferKind::Rake { table, seq } => Kind::Rake(at_table(table, seq, 0)),
-        TransferKind::FromHouse(purpose) => Kind::FromHouse(pb::FromHouse { purpose: purpose as i32 }),
-        TransferKind::ToPlayer(purpose) => Kind::ToPlayer(pb::ToPlayer {
-            purpose: purpose as i32,
-            player_id: transfer.payee.as_ref().map_or_default(id),
-        }),
+        TransferKind::Received(purpose) if purpose.is_from_house_to_player() => {
+            Kind::FromHouse(pb::FromHouse { purpose: purpose as i32 })
+        }
+        TransferKind::Paid(purpose) if purpose.is_from_house_to_player() => {
+            Kind::ToPlayer(pb::ToPlayer { purpose: purpose as i32, player_id })
+        }
+        TransferKind::Received(purpose) => Kind::Received(pb::PaymentSide { purpose: purpose as i32, player_id }),
+        TransferKind::Paid(purpose) => Kind::Paid(pb::PaymentSide { purpose: purpose as i32, player_id }),
     };
 
     pb::Transfer {

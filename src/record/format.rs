@@ -36,11 +36,13 @@ pub(crate) trait Record {
 
 impl Record for WalletRecord {
     fn format(&self) -> Format {
+        let purpose = self.transfer.kind.purpose();
         Format::required_by_features(&[
             // An older dealer would book the transfer in the default currency.
             (4, "a currency", !self.transfer.currency.is_default()),
             (4, "a reference", self.transfer.reference.is_some()),
-            (6, "a payment from the house", self.transfer.kind.purpose().is_some()),
+            (6, "a payment from the house", purpose.is_some()),
+            (7, "a payment to the house, or a prize pool", purpose.is_some_and(|it| !it.is_from_house_to_player())),
         ])
     }
 

@@ -23,7 +23,7 @@ use crate::ledger::{HandId, TableId, Transfer, WalletKey};
 use crate::sha256::sha256;
 
 /// The newest record format that this version supports. Each record is written in the oldest format that can hold it.
-pub const FORMAT: u32 = 6;
+pub const FORMAT: u32 = 7;
 
 /// Identifies the chain of records that belongs to one hand, table or wallet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -41,7 +41,7 @@ impl std::fmt::Display for Stream {
         match self {
             Stream::Hand(hand) => write!(f, "hand {hand}"),
             Stream::Table(table) => write!(f, "table {table}"),
-            Stream::Wallet(key) if key.currency().is_default() => write!(f, "wallet of {key}"),
+            Stream::Wallet(key) if key.currency().is_default() => write!(f, "wallet of {}", key.owner()),
             Stream::Wallet(key) => write!(f, "wallet of {} in {}", key.owner(), key.currency()),
         }
     }

@@ -22,11 +22,17 @@ pub(crate) fn request_hash(verb: &str, fields: &[&[u8]]) -> RequestHash {
 
 /// Computes the request hash of a payment. Without a currency or a reference, it equals the hash that older dealers
 /// stored, so a retry still matches. `expected_seq` is left out, so that a caller who reads the wallet again before
-/// retrying still has the retry recognised. For a payment from the house, pass the player's side.
+/// retrying still has the retry recognised. For an internal payment, pass the requested side.
 pub(crate) fn payment_hash(transfer: &Transfer) -> RequestHash {
     let verb = match transfer.kind.purpose() {
         Some(Purpose::Bonus) => "PayBonus",
         Some(Purpose::Refund) => "PayRefund",
+        Some(Purpose::Prize) => "PayPrize",
+        Some(Purpose::ReturnedEntry) => "ReturnEntry",
+        Some(Purpose::Entry) => "PayEntry",
+        Some(Purpose::Fee) => "PayFee",
+        Some(Purpose::Correction) => "PayCorrection",
+        Some(Purpose::Guarantee) => "PayGuarantee",
         None if transfer.kind.is_gain() => "Deposit",
         None => "Withdraw",
     };

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use super::totals::{Owners, TotalPart};
 use super::{Balances, Coverage, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros};
-use crate::ledger::HOUSE;
+use crate::ledger::{PRIZE_POOL, Party};
 use crate::store::StoreError;
 use crate::store::reports::Figure;
 
@@ -22,6 +22,7 @@ pub struct BalancesReport {
     pub coverage: Coverage,
     /// The chips of each player, keyed by ID.
     pub players: BTreeMap<String, Balances>,
+    /// The sums of all players, and the chips in the prize pool.
     pub total: Balances,
 }
 
@@ -29,6 +30,7 @@ impl BalancesReport {
     /// Takes a player's gain from a hand or a transfer out of their chips.
     pub(crate) fn remove_gain(&mut self, player: &str, figure: Figure, gain: i128) {
         match self.players.get_mut(player) {
+            None if player == PRIZE_POOL => self.total.in_prize_pool -= gain,
             Some(chips) => chips.add_gain(player, figure, -gain),
             None => self.players.entry(player.to_owned()).or_default().add_gain(player, figure, -gain),
         }
@@ -59,10 +61,12 @@ impl Snapshot<'_> {
         };
         self.read_total_parts(currency, Owners::Each, &Period::new(Some(at), Some(at)), false, &mut add).await?;
 
-        found.retain(|player, (chips, transfers)| player != HOUSE && (*transfers > 0 || chips.at_seats != 0));
+        let mut total = found.get(PRIZE_POOL).map_or_default(|(chips, _)| *chips);
+        found.retain(|player, (chips, transfers)| {
+            Party::of(player) == Party::Player && (*transfers > 0 || chips.at_seats != 0)
+        });
         let players: BTreeMap<_, _> = found.into_iter().map(|(player, (chips, _))| (player, chips)).collect();
 
-        let mut total = Balances::default();
         for chips in players.values() {
             total += *chips;
         }

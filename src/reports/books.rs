@@ -15,7 +15,7 @@ use super::period::local_date;
 use super::totals::{Owners, TotalPart};
 use super::{Finality, Period, ReadTime, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::{HOUSE, Transfer};
+use crate::ledger::{Party, Purpose, Transfer};
 use crate::store::StoreError;
 use crate::store::reports::{ALL_PLAYERS, Figure};
 
@@ -26,23 +26,27 @@ pub struct Balances {
     pub at_seats: i128,
     pub uncollected_rake: i128,
     pub in_house_wallet: i128,
+    pub in_prize_pool: i128,
 }
 
 impl Balances {
     pub const fn total(&self) -> i128 {
-        self.in_wallets + self.at_seats + self.uncollected_rake + self.in_house_wallet
+        self.in_wallets + self.at_seats + self.uncollected_rake + self.in_house_wallet + self.in_prize_pool
     }
 
     /// Moves the chips that `player` has gained from a hand or a transfer.
     pub(super) fn add_gain(&mut self, player: &str, figure: Figure, gain: i128) {
-        let wallet = if player == HOUSE { &mut self.in_house_wallet } else { &mut self.in_wallets };
+        let wallet = match Party::of(player) {
+            Party::Player => &mut self.in_wallets,
+            Party::House => &mut self.in_house_wallet,
+            Party::Pool => &mut self.in_prize_pool,
+        };
         match figure {
             Figure::Results => {
                 self.at_seats += gain;
                 // What all players lose together is the rake.
                 self.uncollected_rake -= if player == ALL_PLAYERS { gain } else { 0 };
             }
-            Figure::Deposits | Figure::Withdrawals | Figure::Bonuses | Figure::Refunds => *wallet += gain,
             Figure::SeatTransfers => {
                 *wallet += gain;
                 self.at_seats -= gain;
@@ -52,6 +56,8 @@ impl Balances {
                 self.uncollected_rake -= gain;
             }
             Figure::SeatChanges => {}
+            // All other figures are payments.
+            _ => *wallet += gain,
         }
     }
 }
@@ -62,6 +68,7 @@ impl AddAssign for Balances {
         self.at_seats += change.at_seats;
         self.uncollected_rake += change.uncollected_rake;
         self.in_house_wallet += change.in_house_wallet;
+        self.in_prize_pool += change.in_prize_pool;
     }
 }
 
@@ -70,9 +77,8 @@ impl AddAssign for Balances {
 pub struct Movements {
     pub deposits: i128,
     pub withdrawals: i128,
-    /// The bonuses that the house has paid to players.
-    pub bonuses: i128,
-    pub refunds: i128,
+    /// The internal payments, in the order of [`Purpose::ALL`].
+    payments: [i128; Purpose::ALL.len()],
     /// The rake of the hands. Only the room's books have it.
     pub rake: i128,
     /// The player's net winnings. Only a statement has them.
@@ -81,6 +87,11 @@ pub struct Movements {
 }
 
 impl Movements {
+    /// Returns the sum of the internal payments with this purpose.
+    pub const fn payments(&self, purpose: Purpose) -> i128 {
+        self.payments[purpose as usize - 1]
+    }
+
     fn add_gain(&mut self, player: &str, figure: Figure, gain: i128) {
         self.change.add_gain(player, figure, gain);
         match figure {
@@ -88,11 +99,17 @@ impl Movements {
             Figure::Results => self.result += gain,
             Figure::Deposits => self.deposits += gain,
             Figure::Withdrawals => self.withdrawals -= gain,
-            // Each side has changed its own wallet, but the payment counts once.
-            Figure::Bonuses | Figure::Refunds if player == HOUSE => {}
-            Figure::Bonuses => self.bonuses += gain,
-            Figure::Refunds => self.refunds += gain,
-            Figure::SeatTransfers | Figure::CollectedRake | Figure::SeatChanges => {}
+            _ => {
+                // Each side has changed its own wallet, but the payment counts once: at the side that a statement has.
+                let purpose = Purpose::ALL.into_iter().find(|purpose| Figure::of_payments(*purpose) == figure);
+                let Some(purpose) = purpose else { return };
+                let sum = &mut self.payments[purpose as usize - 1];
+                match purpose.parties() {
+                    (_, Party::Player) if Party::of(player) == Party::Player => *sum += gain,
+                    (payer, payee) if payee != Party::Player && Party::of(player) == payer => *sum -= gain,
+                    _ => {}
+                }
+            }
         }
     }
 }

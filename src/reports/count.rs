@@ -4,7 +4,7 @@ use prost::Message;
 
 use super::facts::Facts;
 use crate::engine::{Currency, Event, Micros, Outcome, PlayerId, TableEvent};
-use crate::ledger::{HandId, Purpose, Seq, TableId, Transfer, TransferKind};
+use crate::ledger::{HandId, Seq, TableId, Transfer, TransferKind};
 use crate::record::TableRecord;
 use crate::replay::PlayedHand;
 use crate::store::reports::{
@@ -65,10 +65,7 @@ pub(crate) const fn figure_of(transfer: &Transfer) -> Figure {
         TransferKind::Withdrawal => Figure::Withdrawals,
         TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Figure::SeatTransfers,
         TransferKind::Rake { .. } => Figure::CollectedRake,
-        TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => match purpose {
-            Purpose::Bonus => Figure::Bonuses,
-            Purpose::Refund => Figure::Refunds,
-        },
+        TransferKind::Received(purpose) | TransferKind::Paid(purpose) => Figure::of_payments(purpose),
     }
 }
 

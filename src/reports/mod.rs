@@ -9,6 +9,7 @@ mod balances;
 #[expect(missing_docs, reason = "only `internal` exports it")]
 mod books;
 pub mod count;
+mod currencies;
 pub mod facts;
 #[expect(missing_docs, reason = "only `internal` exports it")]
 mod finality;
@@ -25,6 +26,7 @@ mod update;
 
 pub use balances::BalancesReport;
 pub use books::{Balances, BooksRow, Movements, PeriodBooks};
+pub(crate) use currencies::{Catalogue, RoomCurrency};
 pub use finality::{Finality, ReadTime};
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;

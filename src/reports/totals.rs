@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use super::{Period, Snapshot};
 use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::HOUSE;
+use crate::ledger::{HOUSE, PRIZE_POOL};
 use crate::store::StoreError;
 use crate::store::reports::{ALL_PLAYERS, Figure, Span, Subtotal, TotalKey, TotalsQuery};
 
@@ -19,17 +19,17 @@ pub(super) const ALL_TIME: (Span, Range<Micros>) = (Span::AllTime, Micros(0)..Mi
 /// Whose totals are read.
 #[derive(Clone, Copy)]
 pub(super) enum Owners<'a> {
-    /// The house, and all players together.
+    /// The house, the prize pool, and all players together.
     Room,
     One(&'a PlayerId),
-    /// The house, and each player.
+    /// The house, the prize pool, and each player.
     Each,
 }
 
 impl Owners<'_> {
     fn names(self) -> Option<Vec<String>> {
         match self {
-            Owners::Room => Some(vec![ALL_PLAYERS.to_owned(), HOUSE.to_owned()]),
+            Owners::Room => Some(vec![ALL_PLAYERS.to_owned(), HOUSE.to_owned(), PRIZE_POOL.to_owned()]),
             Owners::One(player) => Some(vec![player.to_string()]),
             Owners::Each => None,
         }

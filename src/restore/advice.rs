@@ -12,6 +12,8 @@ use crate::sha256::sha256;
 use crate::text::escape_json;
 
 const LEAVE_SEAT: &str = " If the player had left one of those seats, insert LeaveSeat.";
+const FUND_THE_HOUSE: &str =
+    "Insert CollectRake before it. If the rake came from lost hands, insert a Deposit for \"house\".";
 
 #[derive(Default)]
 pub(super) struct Advice {
@@ -54,9 +56,23 @@ pub(super) async fn advise_on_rejection(
             let advice = advise_on_seizure(&chips);
             (chips, advice)
         }
-        ("BALANCE_TOO_LOW", Call::PayFromHouse(_)) => {
-            let text =
-                "Insert CollectRake before it. If the rake came from lost hands, insert a Deposit for \"house\".";
+        ("BALANCE_TOO_LOW", Call::PayFromHouse(_)) => return Ok(Some(Advice::new(FUND_THE_HOUSE))),
+        ("BALANCE_TOO_LOW", Call::PayIntoPool(request)) if request.player_id == HOUSE => {
+            return Ok(Some(Advice::new(FUND_THE_HOUSE)));
+        }
+        ("BALANCE_TOO_LOW", Call::PayIntoPool(request)) => {
+            let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
+            let advice = advise_on_debit(&**request, (&request.player_id, &request.currency), request.amount, &chips);
+            (chips, advice)
+        }
+        ("BALANCE_TOO_LOW", Call::PayToHouse(request)) => {
+            let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
+            let advice = advise_on_debit(&**request, (&request.player_id, &request.currency), request.amount, &chips);
+            (chips, advice)
+        }
+        ("BALANCE_TOO_LOW", Call::PayFromPool(_)) => {
+            let text = "The prize pool lacks an entry or a guarantee. If you have deleted one, put it back, or insert a \
+                        PayIntoPool with a guarantee of the house before this line.";
             return Ok(Some(Advice::new(text)));
         }
         ("STILL_IN_HAND", Call::LeaveSeat(request)) => {
@@ -108,13 +124,22 @@ fn advise_on_withdrawal(withdrawal: &pb::WithdrawRequest, chips: &PlayerChips) -
          lost winnings, insert this before it:",
         chips.advice_on_seats()
     );
-    Advice { suggested_line: Some(format_covering_deposit(withdrawal, missing)), ..Advice::new(text) }
+    let deposit = format_covering_deposit(withdrawal, (&withdrawal.player_id, &withdrawal.currency), missing);
+    Advice { suggested_line: Some(deposit), ..Advice::new(text) }
 }
 
-fn format_covering_deposit(withdrawal: &pb::WithdrawRequest, amount: i64) -> String {
-    // The withdrawal's own ID may be too long for a prefix.
-    let id = hex::encode(&sha256(&[&withdrawal.encode_to_vec()])[..16]);
-    let (player, currency) = (json!(withdrawal.player_id), json!(withdrawal.currency));
+/// Advises on an entry, a fee or a correction. `wallet` is its player and currency.
+fn advise_on_debit(request: &impl Message, wallet: (&str, &str), amount: i64, chips: &PlayerChips) -> Advice {
+    let missing = amount - chips.balance;
+    let seats = chips.advice_on_seats();
+    let text = format!("{missing} chips are missing.{seats} To replace lost winnings, insert this before it:");
+    Advice { suggested_line: Some(format_covering_deposit(request, wallet, missing)), ..Advice::new(text) }
+}
+
+fn format_covering_deposit(request: &impl Message, (player, currency): (&str, &str), amount: i64) -> String {
+    // The request's own ID may be too long for a prefix.
+    let id = hex::encode(&sha256(&[&request.encode_to_vec()])[..16]);
+    let (player, currency) = (json!(player), json!(currency));
     let payment = format!(r#""playerId": {player}, "currency": {currency}, "amount": {amount}"#);
     format!(r#"{{"call": "Deposit", {payment}, "reference": "Winnings lost in a restore", "requestId": "cover-{id}"}}"#)
 }

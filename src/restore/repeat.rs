@@ -33,6 +33,9 @@ fn subject_of(line: &Line) -> Subject<'_> {
         Call::Deposit(request) => Subject::Player(&request.player_id),
         Call::Withdraw(request) => Subject::Player(&request.player_id),
         Call::PayFromHouse(request) => Subject::Player(&request.player_id),
+        Call::PayToHouse(request) => Subject::Player(&request.player_id),
+        Call::PayIntoPool(request) => Subject::Player(&request.player_id),
+        Call::PayFromPool(request) => Subject::Player(&request.player_id),
         Call::LeaveSeat(request) => Subject::Player(&request.player_id),
         Call::RevokeTokens(request) => Subject::Caller(&request.name),
         Call::RestoreTokens(request) => Subject::Caller(&request.name),
@@ -52,6 +55,7 @@ fn subject_of(line: &Line) -> Subject<'_> {
 ///
 /// After a rejection, the later lines of its subject wait, so that a later block on withdrawals cannot prevent an
 /// earlier withdrawal. Payments into wallets also wait for every earlier seizure, because they may refund its chips.
+/// A prize waits for every earlier entry in its currency, or it would be paid with those of other tournaments.
 pub(super) async fn repeat_lines(
     client: &StaffClient,
     lines: &[Line],
@@ -61,6 +65,7 @@ pub(super) async fn repeat_lines(
     // The number of the line that each subject waits for.
     let mut awaited: HashMap<Subject<'_>, usize> = HashMap::new();
     let mut unbooked_seizure = None;
+    let mut unbooked_entries: HashMap<&str, usize> = HashMap::new();
     let mut done = 0;
 
     for line in lines {
@@ -70,6 +75,11 @@ pub(super) async fn repeat_lines(
             (&line.action, unbooked_seizure)
         {
             awaited.entry(subject).or_insert(seizure);
+        }
+        if let Action::Call(Call::PayFromPool(request)) = &line.action
+            && let Some(&entry) = unbooked_entries.get(request.currency.as_str())
+        {
+            awaited.entry(subject).or_insert(entry);
         }
 
         if let Some(number) = awaited.get(&subject) {
@@ -87,6 +97,11 @@ pub(super) async fn repeat_lines(
 
         if line.is_seizure() && awaited.contains_key(&subject) {
             unbooked_seizure = Some(line.number);
+        }
+        if let Action::Call(Call::PayIntoPool(request)) = &line.action
+            && awaited.contains_key(&subject)
+        {
+            unbooked_entries.entry(&request.currency).or_insert(line.number);
         }
     }
     Ok(done)

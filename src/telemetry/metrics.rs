@@ -9,7 +9,7 @@ use opentelemetry::{KeyValue, Value};
 use parking_lot::Mutex;
 
 use super::names::{RpcSystem, attribute, metric};
-use super::{credentials, signed_log, stderr, webhooks};
+use super::{cash, credentials, signed_log, stderr, webhooks};
 
 /// Histogram bounds for durations, in seconds. A typical call takes 0.1 to 10 ms.
 const DURATION_BUCKETS: [f64; 17] = [
@@ -186,6 +186,7 @@ pub(super) fn init_metrics(meter: &Meter) {
     let gauges = Arc::<Mutex<Gauges>>::default();
     register_gauges(meter, &gauges);
     register_dropped_lines(meter);
+    cash::register_metrics(meter);
     credentials::register_gauges(meter);
     signed_log::register_gauges(meter);
     webhooks::register_metrics(meter);

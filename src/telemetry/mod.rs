@@ -6,6 +6,7 @@
 
 mod call;
 mod call_line;
+mod cash;
 mod credentials;
 mod details;
 mod environment;
@@ -37,6 +38,7 @@ use tracing_subscriber::filter::ParseError;
 
 pub(crate) use call::{describe_call, in_current_call};
 pub(crate) use call_line::{CallKind, log_denied_page, log_failed_sign_in, log_refused_request};
+pub(crate) use cash::{count_cash_rake, set_cash_in_play};
 pub(crate) use credentials::{RoleCredentials, set_credential_source};
 pub(crate) use details::{CallDetails, PeerAddress, Wait};
 pub(crate) use internal::*;

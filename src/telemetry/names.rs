@@ -40,6 +40,8 @@ pub(super) mod metric {
     pub const LEASE_LAPSED: &str = "razz.lease.lapsed";
     pub const PLAY_STOPPED: &str = "razz.play.stopped";
     pub const RAKE: &str = "razz.rake";
+    pub const CASH_RAKE: &str = "razz.cash.rake";
+    pub const CASH_IN_PLAY: &str = "razz.cash.in_play";
     pub const SETTLEMENTS_FAILED: &str = "razz.settlements.failed";
     pub const CONNECTIONS_CLOSED: &str = "razz.connections.closed";
     pub const CERTIFICATE_EXPIRY: &str = "razz.certificate.expiry";
@@ -67,6 +69,8 @@ pub(super) mod attribute {
     pub const SERVER_ADDRESS: &str = "server.address";
     pub const SERVER_PORT: &str = "server.port";
     pub const ERROR: &str = "error.type";
+    /// The name of a cash currency, or `(default)`.
+    pub const CURRENCY: &str = "currency";
     /// Why a call was rejected (the name of an `ErrorReason`) or a connection was closed (the name of a
     /// `ConnectionFault`).
     pub const REASON: &str = "reason";

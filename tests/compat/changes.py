@@ -67,6 +67,19 @@ CHANGES = [
             r'(books,final,[\d-]*,[^,]+T[^,]+,[^,]+T[^"]+)(?=\\n")': r"\1,0,0",
         },
     ),
+    Change(
+        "The CSV of the books and of statements has more columns at the end",
+        "0.10.0",
+        ("*/office",),
+        {
+            r'(?<=closing_at_seats,bonuses,refunds)(?=\\n")': ",entries,returned_entries,prizes,fees,corrections",
+            r'(?<=house_wallet,bonuses,refunds)(?=\\n")': ",entries,returned_entries,prizes,fees,corrections,"
+            "guarantees,opening_in_prize_pool,closing_in_prize_pool",
+            r'("books,final,[\d-]*,[^,]+T[^,]+,[^,]+T[^"]+)(?=\\n")': r"\1" + 8 * ",0",
+            r'(,books,final,[\d-]*,[^,]+T[^,]+,[^,]+T[^"]+)(?=\\n")': r"\1" + 5 * ",0",
+            r'in_house_wallet,difference(\\n","[\d,]+)': r"in_house_wallet,difference,in_prize_pool\1,0",
+        },
+    ),
     # The frozen text lacks the lows, so `comparable` removes them from today's.
     Change("In the feed, a hand's `result` names the winning low", "0.9.0", ("*/feed", "*/webhook"), {}),
     # Such a token has no hash, and so no underscore.

@@ -147,3 +147,50 @@ test("a new currency needs a confirmation", async () => {
   await follow(tab, "Create the table");
   assert.equal(await countTables(), 1);
 });
+
+test("a deposit's notice stands above the wallet that it has changed", async () => {
+  const { tab } = await openEuroRoom();
+  await tab.goto("/do/deposit");
+  await submit(tab, { Player: "ann", Amount: "5", Currency: "" }, "Continue");
+  await tab.getByLabel("Add the currency").check();
+
+  await follow(tab, "Deposit");
+
+  await shows(tab, "h1", /ann\s+\(default\)/);
+  await shows(tab, "#transfers", "+5");
+});
+
+test("a new table is never in a tournament's currency without a question", async () => {
+  const { room, tab } = await openEuroRoom();
+  await room.tournament("cup");
+  for (const playerId of ["cy", "dan", "eve"]) await room.api.deposit({ playerId, amount: 1500n, currency: "cup" });
+
+  await tab.goto("/do/create-table");
+  assert.ok(await tab.getByLabel("Currency").isVisible());
+  assert.equal(await tab.getByLabel("Currency").inputValue(), "eur");
+  await submit(tab, { Currency: "cup" }, "Create the table");
+
+  await shows(tab, "main", "cup is the currency of a tournament");
+  assert.equal((await room.api.listTables({ currency: "cup" })).tables.length, 1);
+});
+
+test("the books and a statement keep a tournament's payments apart from deposits", async () => {
+  const { tab } = await openEuroRoom();
+  for (const [title, Amount] of [["Take an entry", "100"], ["Take a fee", "10"], ["Pay a prize", "60"]]) {
+    await tab.goto("/player?id=ann");
+    await tab.getByText("Other payments").click();
+    await follow(tab, title);
+    await submit(tab, { Amount }, "Continue");
+    await follow(tab, title);
+  }
+  await inspect(tab, "tournament-payments");
+
+  await tab.goto("/statement?id=ann");
+  await shows(tab, "#statement .figures", /Withdrawals\s*0.*Entries\s*100\s*Prizes\s*60\s*Fees\s*10/s);
+  await tab.goto("/books");
+  await shows(tab, "#books", /In the prize pool\s*0\s*40/);
+  await inspect(tab, "tournament-books");
+  await tab.goto("/players");
+  await follow(tab, "prize pool");
+  await shows(tab, "#transfers", /To ann.*From ann/s);
+});

@@ -132,5 +132,5 @@ test("the confirmation of a bonus names a suspension, and a caller's payments in
 
   await owner.confirm("/do/pay-bonus", form);
   assert.match(await owner.page("/payments.csv?caller=owner"), /,ann,,2,bonus,7,/);
-  assert.match(await owner.page("/transfers.csv?id=house"), /,paid_player_id\r\n.*,bonus,-7,.*,ann\r\n/);
+  assert.match(await owner.page("/transfers.csv?id=house"), /,paying_player_id\r\n.*,bonus,-7,.*,ann,\r\n/);
 });

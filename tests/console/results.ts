@@ -83,7 +83,7 @@ test("the books, the payments and a statement show the same chips", async () => 
   await inspect(tab, "statement-full");
 
   const file = await auditor.get(present(await tab.getByRole("link", { name: "Download CSV" }).getAttribute("href")));
-  assert.match(file.body, /closing_in_wallets,closing_at_seats,bonuses,refunds\r\n.*,700,700,0,0,0\r\n$/s);
+  assert.match(file.body, /closing_at_seats,bonuses,refunds,entries,.*,corrections\r\n.*,700,700(,0){8}\r\n$/s);
 });
 
 test("a report offers the usual periods, and warns of a mistyped player, currency or year", async () => {

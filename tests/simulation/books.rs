@@ -21,6 +21,7 @@ use support::wait::eventually;
 use support::{command, wallet_of};
 
 use crate::fleet::STEP;
+use crate::internal_payments::{MAX_STEPS, run_cashier};
 use crate::memory::{Data, MemoryStore};
 use crate::{simulate, start_all_tables};
 
@@ -43,8 +44,8 @@ struct Entry {
     currency: String,
     player: String,
     payment: i64,
-    bonus: i64,
-    refund: i64,
+    /// The purpose of an internal payment, on the side that its request names.
+    purpose: Option<Purpose>,
     wallet: i64,
     seat: i64,
     collected: i64,
@@ -92,7 +93,8 @@ fn play_for_days(seed: u64) -> Arc<MemoryStore> {
         store.data().clock = START;
         store.data().journal = Some(Vec::new());
         start_all_tables(fleet, callers, seed, RECORDS);
-        callers.spawn_local(crate::house_payments::run_cashier(std::rc::Rc::clone(fleet), "cashier", "winner"));
+        let payments = Purpose::ALL.into_iter().cycle().zip(0..MAX_STEPS).collect();
+        callers.spawn_local(run_cashier(std::rc::Rc::clone(fleet), "cashier", payments));
 
         let fleet = std::rc::Rc::clone(fleet);
         tokio::task::spawn_local(async move {
@@ -126,9 +128,9 @@ fn transfer_entries(data: &Data) -> Vec<Entry> {
             TransferKind::Deposit | TransferKind::Withdrawal => Entry { payment: transfer.gain(), ..entry },
             TransferKind::BuyIn { .. } | TransferKind::CashOut { .. } => Entry { seat: -transfer.gain(), ..entry },
             TransferKind::Rake { .. } => Entry { collected: transfer.gain(), ..entry },
-            TransferKind::FromHouse(Purpose::Bonus) => Entry { bonus: transfer.gain(), ..entry },
-            TransferKind::FromHouse(Purpose::Refund) => Entry { refund: transfer.gain(), ..entry },
-            TransferKind::ToPlayer(_) => entry,
+            TransferKind::Received(purpose) | TransferKind::Paid(purpose) => {
+                Entry { purpose: (transfer.kind == TransferKind::requested_side(purpose)).then_some(purpose), ..entry }
+            }
         }
     })
     .collect()
@@ -198,15 +200,17 @@ fn timestamp(micros: i64) -> prost_types::Timestamp {
     prost_types::Timestamp { seconds: time.as_second(), nanos: time.subsec_nanosecond() }
 }
 
-fn sum(entries: &[Entry], period: &Range<i64>, figure: fn(&Entry) -> i64) -> i64 {
+fn sum(entries: &[Entry], period: &Range<i64>, figure: impl Fn(&Entry) -> i64) -> i64 {
     entries.iter().filter(|entry| period.contains(&entry.at)).map(figure).sum()
 }
 
 fn balances_at(entries: &[Entry], time: i64) -> pb::ChipBalances {
     let before = &(0..time);
     let in_house_wallet = sum(entries, before, |entry| if entry.player == "house" { entry.wallet } else { 0 });
+    let in_prize_pool = sum(entries, before, |entry| if entry.player == "prize pool" { entry.wallet } else { 0 });
     pb::ChipBalances {
-        in_wallets: sum(entries, before, |entry| entry.wallet) - in_house_wallet,
+        in_prize_pool,
+        in_wallets: sum(entries, before, |entry| entry.wallet) - in_house_wallet - in_prize_pool,
         at_seats: sum(entries, before, |entry| entry.seat + entry.result),
         uncollected_rake: sum(entries, before, |entry| entry.rake - entry.collected),
         in_house_wallet,
@@ -215,6 +219,8 @@ fn balances_at(entries: &[Entry], time: i64) -> pb::ChipBalances {
 }
 
 fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb::BooksRow {
+    let paid =
+        |purpose| sum(entries, period, |entry| if entry.purpose == Some(purpose) { entry.wallet.abs() } else { 0 });
     pb::BooksRow {
         day: day.clone(),
         start_time: Some(timestamp(period.start)),
@@ -222,8 +228,14 @@ fn expected_books(entries: &[Entry], (day, period): &(String, Range<i64>)) -> pb
         opening: Some(balances_at(entries, period.start)),
         deposits: sum(entries, period, |entry| entry.payment.max(0)),
         withdrawals: -sum(entries, period, |entry| entry.payment.min(0)),
-        bonuses: sum(entries, period, |entry| entry.bonus),
-        refunds: sum(entries, period, |entry| entry.refund),
+        bonuses: paid(Purpose::Bonus),
+        refunds: paid(Purpose::Refund),
+        entries: paid(Purpose::Entry),
+        returned_entries: paid(Purpose::ReturnedEntry),
+        prizes: paid(Purpose::Prize),
+        fees: paid(Purpose::Fee),
+        corrections: paid(Purpose::Correction),
+        guarantees: paid(Purpose::Guarantee),
         rake: sum(entries, period, |entry| entry.rake),
         closing: Some(balances_at(entries, period.end)),
         currency: entries.first().map_or_default(|entry| entry.currency.clone()),
@@ -238,8 +250,9 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
     let own: Vec<_> = own.collect();
 
     let result = sum(&own, &row.1, |entry| entry.result);
+    let books = expected_books(&own, row);
     let pb::BooksRow { day, start_time, end_time, opening, deposits, withdrawals, bonuses, refunds, closing, .. } =
-        expected_books(&own, row);
+        books;
     pb::StatementRow {
         day,
         start_time,
@@ -249,6 +262,11 @@ fn expected_statement(entries: &[Entry], player: &str, row: &(String, Range<i64>
         withdrawals,
         bonuses,
         refunds,
+        entries: books.entries,
+        returned_entries: books.returned_entries,
+        prizes: books.prizes,
+        fees: books.fees,
+        corrections: books.corrections,
         result,
         closing,
         currency: entries[0].currency.clone(),
@@ -336,13 +354,15 @@ async fn check_balances(client: &mut Client, entries: &[Entry], at: i64) {
         standby_behind: false,
     };
     let moves = entries.iter().filter(|entry| entry.at < at && (entry.wallet, entry.result) != (0, 0));
-    let players: BTreeSet<_> = moves.map(|entry| entry.player.as_str()).filter(|player| *player != "house").collect();
+    let players: BTreeSet<_> =
+        moves.map(|entry| entry.player.as_str()).filter(|player| !["house", "prize pool"].contains(player)).collect();
 
     let mut rows = Vec::new();
     let mut ask = pb::ListBalancesRequest { time, currency: currency.clone(), page_size: 3, ..Default::default() };
     loop {
         let page = client.reports.list_balances(ask.clone()).await.expect("the balances").into_inner();
         assert_eq!(page.total, Some(expected("", balances_at(entries, at))), "{ask:?}");
+        assert_eq!(page.in_prize_pool, balances_at(entries, at).in_prize_pool, "{ask:?}");
         rows.extend(page.balances);
         ask.page_token = page.next_page_token;
         if ask.page_token.is_empty() {
@@ -367,7 +387,8 @@ async fn check_current_books(client: &mut Client, currency: &str) {
         .expect("the books");
 
     let pb::BooksRow { deposits, withdrawals, closing, .. } = summed.total.expect("a total");
-    let pb::ChipBalances { in_wallets, at_seats, uncollected_rake, in_house_wallet, .. } = closing.expect("chips");
+    let pb::ChipBalances { in_wallets, at_seats, uncollected_rake, in_house_wallet, in_prize_pool, .. } =
+        closing.expect("chips");
     assert_eq!(
         stored.into_inner(),
         pb::GetBooksResponse {
@@ -377,6 +398,7 @@ async fn check_current_books(client: &mut Client, currency: &str) {
             at_seats,
             uncollected_rake,
             in_house_wallet,
+            in_prize_pool,
             difference: 0,
             ..Default::default()
         }

@@ -17,7 +17,7 @@ mod clock;
 mod fleet;
 mod forbidden;
 mod forged;
-mod house_payments;
+mod internal_payments;
 mod log;
 mod log_turns;
 mod memory;

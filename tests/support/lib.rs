@@ -38,6 +38,7 @@ pub mod log_diff;
 pub mod low_cards;
 pub mod model;
 pub mod older_tables;
+pub mod payments;
 pub mod phh;
 pub mod pooler;
 mod program;

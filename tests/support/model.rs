@@ -171,7 +171,7 @@ impl Model {
                 change.transfer.iter().for_each(|transfer| self.apply_transfer(transfer));
             }
             Commit::Transfer(transfer) => self.apply_transfer(transfer),
-            Commit::HousePayment(sides) => sides.iter().for_each(|side| self.apply_transfer(side)),
+            Commit::InternalPayment(sides) => sides.iter().for_each(|side| self.apply_transfer(side)),
         }
     }
 

@@ -40,6 +40,21 @@ pub fn settings(rules: pb::RulesPreset) -> pb::TableSettings {
     pb::TableSettings { stakes: STAKES, rules: Some(preset(rules)), rake, ..pb::TableSettings::default() }
 }
 
+/// Returns the settings of a tournament that has not begun.
+pub fn tournament_settings(currency: &str) -> pb::TableSettings {
+    let cash = settings(pb::RulesPreset::Club);
+    let tournament = pb::Tournament {
+        start_time: Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 }),
+        levels: vec![pb::Level {
+            stakes: Some(pb::Stakes { small_bet: 20, ante: Some(2), ..Default::default() }),
+            duration: None,
+        }],
+        ..Default::default()
+    };
+    let time_to_act = Some(prost_types::Duration { seconds: 60, nanos: 0 });
+    pb::TableSettings { stakes: None, currency: currency.to_owned(), tournament: Some(tournament), time_to_act, ..cash }
+}
+
 pub fn create(table_id: &str, settings: pb::TableSettings) -> pb::CreateTableRequest {
     pb::CreateTableRequest { table_id: table_id.to_owned(), settings: Some(settings), request_id: fresh_id() }
 }

@@ -29,14 +29,14 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ]),
     ("src/store", &["interface", "shared", "postgres sqlite", "loss restore_lock"]),
     ("src/store/interface", &[
-        "error state", "confirmations deck_keys hand_lists lease log reports stamps webhooks writable",
+        "error state", "confirmations currencies deck_keys hand_lists lease log reports stamps webhooks writable",
         "catch_up commit link", "staff", "suspension tournaments", "audit",
         "lists wallet_lists", "parts", "store", "confirm months",
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
-        "bulk_audit catch_up deck_keys lease log reports row_audit staff stamps store tournaments wallet_lists \
-         webhooks",
+        "bulk_audit catch_up currencies deck_keys lease log reports row_audit staff stamps store tournaments \
+         wallet_lists webhooks",
     ]),
 ];
 

@@ -19,7 +19,7 @@ const ALLOWED_IMPORTS: &[(&str, &[&str])] = &[
     ("sha256", &[]),
     ("os", &["text", "world"]),
     ("network", &["os"]),
-    ("config", &["os", "text", "network"]),
+    ("config", &["engine", "os", "text", "network"]),
     ("telemetry", &["os", "text", "world", "network"]),
     ("pb", &["engine"]),
     ("fairness", &["engine", "sha256"]),

@@ -11,11 +11,10 @@ from typing import Any
 from google.protobuf.message import Message
 from grpc import StatusCode
 
-from ..wallet_service_pb2 import WithdrawRequest
 from .errors import RazzError
 from .requests import identify
 from .retry import Backoff
-from .withdrawal import Withdrawal
+from .withdrawal import DebitRequest, Withdrawal
 
 
 def within(delay: float | None, seconds_left: float) -> float | None:
@@ -35,7 +34,7 @@ class CallState:
         self._may_have_run = False
 
         self.withdrawal: Withdrawal | None = None
-        if isinstance(request, WithdrawRequest) and not request.HasField("expected_seq"):
+        if isinstance(request, DebitRequest) and not request.HasField("expected_seq"):
             self.withdrawal = Withdrawal(request)
         # The message that each attempt sends.
         self.request: Message = self.withdrawal.request if self.withdrawal else request

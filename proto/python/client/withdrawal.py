@@ -1,24 +1,26 @@
-"""Supplies `expected_seq` for a withdrawal, so that a delayed attempt cannot be booked after a rejection."""
+"""Supplies `expected_seq` for a payment from a wallet, so that no delayed attempt is booked after a rejection."""
 
 import random
 from copy import copy
 
-from ..wallet_service_pb2 import GetWalletRequest, Wallet, WithdrawRequest
+from ..wallet_service_pb2 import GetWalletRequest, PayIntoPoolRequest, PayToHouseRequest, Wallet, WithdrawRequest
 from .errors import RazzError
 from .retry import MAX_DELAY
 
 GET_WALLET = "/razz.dealer.v1.WalletService/GetWallet"
 FIRST_SPREAD = 0.01
 
+DebitRequest = WithdrawRequest | PayToHouseRequest | PayIntoPoolRequest
+
 
 class Withdrawal:
-    """The state of a withdrawal whose caller has set no `expected_seq`.
+    """The state of a withdrawal, or of another payment from a wallet, whose caller has set no `expected_seq`.
 
     Every attempt has the same `request_id`. The dealer recognises a retry whatever its `expected_seq` is, so the
     payment is booked at most once. Each role that may withdraw from a wallet may also read it.
     """
 
-    def __init__(self, request: WithdrawRequest) -> None:
+    def __init__(self, request: DebitRequest) -> None:
         # The original stays without `expected_seq`, because a subclass of the client may send it again.
         self.request = copy(request)
         self._spread = FIRST_SPREAD

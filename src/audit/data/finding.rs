@@ -48,7 +48,7 @@ impl fmt::Display for FindingLocation {
         match (self.table, self.hand, &self.player) {
             (Some(table), Some((hand, number)), _) => write!(f, "table {table} hand {number} ({hand})")?,
             (Some(table), ..) => write!(f, "table {table}")?,
-            (_, _, Some(key)) if key.currency().is_default() => write!(f, "wallet of {key}")?,
+            (_, _, Some(key)) if key.currency().is_default() => write!(f, "wallet of {}", key.owner())?,
             (_, _, Some(key)) => write!(f, "wallet of {} in {}", key.owner(), key.currency().as_str())?,
             _ => f.write_str("database")?,
         }

@@ -3,7 +3,7 @@
 use super::job::ReplayJob;
 use crate::audit::checks::books::BooksEntry;
 use crate::audit::checks::chips::compare_wallet;
-use crate::audit::checks::house_payments::check_other_side;
+use crate::audit::checks::internal_payments::check_other_side;
 use crate::audit::checks::log::sequence::{ComparedLeaves, LeafSequence};
 use crate::audit::checks::log::series::LeafSeries;
 use crate::audit::checks::pins::PinnedColumn;
@@ -162,12 +162,12 @@ fn replay_transfer(
             if record.is_seizure() {
                 job.notes.seizures.push((at.clone(), record.clone()));
             } else {
-                job.notes.exclusions.note_withdrawal(job.shared.staff, &at, &record, next.stored.stored_at);
+                job.notes.exclusions.note_payment(job.shared.staff, &at, &record, next.stored.stored_at);
             }
 
-            // Take the reference and the payee from the record, because the row has no columns for them.
-            let Transfer { reference, payee, .. } = record.transfer.clone();
-            let copy = Transfer { reference, payee, ..next.transfer.clone() };
+            // Take the reference and the other player from the record, because the row has no columns for them.
+            let Transfer { reference, other_player, .. } = record.transfer.clone();
+            let copy = Transfer { reference, other_player, ..next.transfer.clone() };
             job.findings.compare_stored_value(&at, "the transfer in its row", &copy, &record.transfer);
 
             // Check the actor only for payments. A transfer at a table has the same actor as its table record.

@@ -29,7 +29,7 @@ struct FindingHasher<'a> {
 impl FindingHasher<'_> {
     async fn add_referenced_records(&mut self, finding: &pb::Finding) -> Result<(), StoreError> {
         let before = u64::from(finding.seq.unsigned_abs()).checked_sub(1).map(Seq);
-        let wallet = PlayerId::new(&finding.player_id).zip(Currency::new(&finding.currency));
+        let wallet = PlayerId::new_owner(&finding.player_id).zip(Currency::new(&finding.currency));
 
         match (Uuid::try_parse(&finding.table_id).map(|id| TableId(id.into_bytes())), wallet, before) {
             (Ok(table), ..) if !finding.hand_id.is_empty() => self.add_hand(table, finding).await,

@@ -10,7 +10,7 @@ use crate::client::{Address, Call, Client, FailedCall, Pager};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::bots::is_bot;
 use crate::lab::load::is_load_player;
-use crate::ledger::HOUSE;
+use crate::ledger::Party;
 use crate::pb;
 use crate::store::postgres::PostgresStore;
 use crate::store::sqlite::{self, SqliteStore};
@@ -124,9 +124,9 @@ async fn within_timeout<T>(call: impl Future<Output = Result<T, impl Into<Failed
     response.map_err(|_| FailedCall::new("NO_ANSWER", true, "no response"))?.map_err(Into::into)
 }
 
-/// Whether `bots` or `load` can have created this wallet. The house gets one when their rake is collected.
+/// Whether `bots` or `load` can have created this wallet. The house and the prize pool are no people.
 fn is_test_wallet(player: &str) -> bool {
-    is_load_player(player) || is_bot(player) || player == HOUSE
+    is_load_player(player) || is_bot(player) || Party::of(player) != Party::Player
 }
 
 fn describe_wallet(wallet: &str) -> String {

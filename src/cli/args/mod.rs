@@ -29,6 +29,11 @@ pub(super) fn parse_player(text: &str) -> Result<PlayerId, String> {
     PlayerId::new(text).ok_or_else(|| "expected 1 to 64 printable ASCII characters without spaces".to_owned())
 }
 
+/// Like `parse_player`, for a command that reads wallets, and so also takes the prize pool.
+pub(super) fn parse_owner(text: &str) -> Result<PlayerId, String> {
+    PlayerId::new_owner(text).map_or_else(|| parse_player(text), Ok)
+}
+
 pub(super) fn parse_hand(text: &str) -> Result<uuid::Uuid, String> {
     uuid::Uuid::try_parse(text).map_err(|_| {
         let hint = ". For a file, use `razz-dealer verify` (evidence and proofs) or `razz-dealer replay` (PHH)";

@@ -6,13 +6,14 @@ use std::sync::Arc;
 use anyhow::{Context, anyhow};
 
 use crate::cli::args::access::AccessArgs;
+use crate::cli::args::currencies::{DealerTooOld, SelectedCurrency};
 use crate::cli::args::database::{self, Mode};
 use crate::cli::args::deck_keys;
 use crate::cli::output::warn;
 use crate::client::{self, Address, Call, Client, Status};
 use crate::config::{DatabaseUrl, KeysConfig, PostgresConfig};
 use crate::dealer::{Dealer, Decks};
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::evidence::Signer;
 use crate::fairness::SealingKey;
 use crate::ledger::TableId;
@@ -124,6 +125,10 @@ impl HandSource {
         }
     }
 
+    pub async fn select_currency(&self, given: Option<&Currency>) -> anyhow::Result<SelectedCurrency> {
+        SelectedCurrency::resolve(given, |request| self.call(request)).await
+    }
+
     /// Warns of a misspelt ID, which selects no hand and no hidden card. Every player has a wallet.
     pub async fn warn_of_unknown_players(&self, players: [Option<&PlayerId>; 2]) {
         for player in BTreeSet::from_iter(players.into_iter().flatten().map(PlayerId::as_str)) {
@@ -146,7 +151,8 @@ impl HandSource {
     pub fn explain(&self, status: Status) -> anyhow::Error {
         match (&self.location, client::reason(&status).as_str()) {
             (Location::Service(address), "METHOD_NOT_FOUND") => {
-                anyhow!("the service at {address} is too old for this command: upgrade all its dealers")
+                DealerTooOld(format!("the service at {address} is too old for this command: upgrade all its dealers"))
+                    .into()
             }
             (Location::Service(address), _) => client::explain_connection_loss(status, address).into(),
             // Replace the error, because it would mention the throwaway key that `open_dealer` generated.

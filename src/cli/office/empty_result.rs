@@ -1,33 +1,23 @@
 //! Explains an empty result. A mistake that the room's wallets show gets a warning, and a guess is only advice.
 
 use super::service::Service;
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::output::{advise, warn};
 use crate::pb;
 
-/// Names the currencies in use if `currency` is not one of them. Otherwise prints `hint`, as a warning if one of the
-/// `players` has no wallet. `None` means all currencies.
+/// Names the currencies that were left out. Then prints `hint`, as a warning if one of the `players` has no wallet.
+/// `None` means all currencies.
 pub(super) async fn explain_empty_result(
     service: &Service,
-    currency: Option<&str>,
+    currency: Option<&SelectedCurrency>,
     players: &[String],
     hint: Option<&str>,
 ) {
-    if let Some(selected) = currency
-        && lacks_wallet(service, "", currency).await
-        && let Some(others) = service.read_currencies().await.describe_others(selected)
-    {
-        let problem = if selected.is_empty() {
-            "no wallet is in the default currency: add --currency".to_owned()
-        } else {
-            format!("no wallet is in {selected}: check the spelling of the currency")
-        };
-        warn(&format!("{problem}. The room uses {others}"));
-        return;
-    }
+    currency.inspect(|currency| currency.warn_of_others(true));
 
     let Some(hint) = hint else { return };
     for player in players {
-        if lacks_wallet(service, player, currency).await {
+        if lacks_wallet(service, player, currency.map(|currency| &*currency.name)).await {
             warn(hint);
             return;
         }
@@ -35,7 +25,7 @@ pub(super) async fn explain_empty_result(
     advise(hint);
 }
 
-/// Whether the player is known to have no wallet in `currency`. An empty `player_id` means all players.
+/// Whether the player is known to have no wallet in `currency`.
 async fn lacks_wallet(service: &Service, player_id: &str, currency: Option<&str>) -> bool {
     let request = pb::ListWalletsRequest {
         player_id: player_id.to_owned(),

@@ -5,19 +5,21 @@ use jiff::tz::TimeZone;
 use super::names::{TableNames, resolve_table_id};
 use super::options::{Format, ListArgs, ListCurrencyArgs};
 use super::printer::ListLayout;
-use super::service::{Service, ServiceArgs};
+use super::service::{Pages, Service, ServiceArgs};
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::period::PeriodArgs;
-use crate::cli::args::{parse_player, zone};
+use crate::cli::args::{parse_owner, zone};
 use crate::cli::output::{advise, warn};
+use crate::client::ListCall;
 use crate::engine::PlayerId;
-use crate::ledger::HOUSE;
+use crate::ledger::Party;
 use crate::lists::{books, records};
 use crate::pb;
 
 #[derive(Clone, Debug, clap::Args)]
 struct FilterArgs {
     /// Filter by player.
-    #[arg(long, value_name = "PLAYER_ID", value_parser = parse_player)]
+    #[arg(long, value_name = "PLAYER_ID", value_parser = parse_owner)]
     player: Option<PlayerId>,
     #[command(flatten)]
     currency: ListCurrencyArgs,
@@ -29,8 +31,29 @@ impl FilterArgs {
     }
 
     /// Returns the currency to list, or `None` for all currencies.
-    fn selected_currency(&self, list: &ListArgs) -> Option<&str> {
-        self.currency.select(list.format(), self.player.is_some())
+    async fn select_currency(
+        &self,
+        service: &Service,
+        list: &ListArgs,
+        has_table: bool,
+    ) -> anyhow::Result<Option<SelectedCurrency>> {
+        let selected = self.currency.select(service, list.format(), has_table || self.player.is_some()).await?;
+        // A table may be in any currency, unless one is named.
+        Ok(selected.filter(|selected| !has_table || !selected.name.is_empty()))
+    }
+
+    /// Fetches the first page of a list, and fails if it is empty because the currency is unknown.
+    async fn list<'a, L: ListCall>(
+        &self,
+        service: &'a Service,
+        request: L,
+        limit: usize,
+    ) -> anyhow::Result<Pages<'a, L>> {
+        let (_, pages) = service.list(request, limit).await?;
+        if pages.is_empty() {
+            self.currency.refuse_if_unused(service).await?;
+        }
+        Ok(pages)
     }
 
     fn wallets_request(&self, currency: Option<&str>) -> pb::ListWalletsRequest {
@@ -42,13 +65,17 @@ impl FilterArgs {
         }
     }
 
-    fn list_layout(&self, noun: &str, currency: Option<&str>) -> ListLayout {
-        let layout = |subject: &str| ListLayout::new(subject, currency).with_currency_chosen(self.currency.is_given());
+    fn list_layout(&self, noun: &str, currency: Option<&SelectedCurrency>) -> ListLayout {
+        let layout = |subject: &str| ListLayout::new(subject, currency);
         match &self.player {
             Some(player) => layout(&format!("{noun} of {player}")).with_player_hints(&[player]),
             None => layout(noun),
         }
     }
+}
+
+fn name_of(selected: Option<&SelectedCurrency>) -> Option<&str> {
+    selected.map(|selected| selected.name.as_str())
 }
 
 /// Resolves `table`, which is an ID or a name, to a table ID.
@@ -78,7 +105,8 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
-    let currency = filter.selected_currency(&args.list);
+    let selected = filter.select_currency(&service, &args.list, false).await?;
+    let currency = name_of(selected.as_ref());
     let request = pb::ListTablesRequest {
         player_id: filter.player_id(),
         include_closed: args.include_closed,
@@ -90,9 +118,9 @@ pub(in crate::cli) async fn list_tables(args: &TablesArgs) -> anyhow::Result<u8>
     if filter.player.is_some() && !args.include_closed {
         warn_of_closed_seats(&service, request.clone()).await?;
     }
-    let (_, pages) = service.list(request, args.list.limit()).await?;
+    let pages = filter.list(&service, request, args.list.limit()).await?;
 
-    let mut layout = filter.list_layout("Tables", currency);
+    let mut layout = filter.list_layout("Tables", selected.as_ref());
     if let Some(player) = &filter.player
         && pages.is_empty()
         && has_wallet(&service, filter.wallets_request(currency)).await
@@ -150,8 +178,8 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
-    // With `--table` but no `--currency`, the table may be in any currency.
-    let currency = filter.selected_currency(&args.list).filter(|name| args.table.is_none() || !name.is_empty());
+    let selected = filter.select_currency(&service, &args.list, args.table.is_some()).await?;
+    let currency = name_of(selected.as_ref());
     let table_id = find_table(&service, args.table.as_deref(), currency).await?;
 
     let [start_time, end_time] = period.bounds();
@@ -164,12 +192,12 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
         all_currencies: currency.is_none(),
     };
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
-    let (_, pages) = service.list(request, args.list.hand_limit()).await?;
+    let pages = filter.list(&service, request, args.list.hand_limit()).await?;
     if let Some(table_id) = table_id.filter(|_| pages.is_empty()) {
         service.refuse_unknown_table(&table_id).await?;
     }
 
-    let layout = filter.list_layout("Hands", currency).with_period(&period);
+    let layout = filter.list_layout("Hands", selected.as_ref()).with_period(&period);
     layout.print(args.list.format(), records::HANDS, pages, Ok).await
 }
 
@@ -189,9 +217,9 @@ pub(in crate::cli) struct WalletsArgs {
 pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u8> {
     let filter = &args.filter;
     let service = args.service.connect().await?;
-    let currency = filter.selected_currency(&args.list);
-    let (_, pages) = service.list(filter.wallets_request(currency), args.list.limit()).await?;
-    filter.list_layout("Wallets", currency).print(args.list.format(), records::WALLETS, pages, Ok).await
+    let selected = filter.select_currency(&service, &args.list, false).await?;
+    let pages = filter.list(&service, filter.wallets_request(name_of(selected.as_ref())), args.list.limit()).await?;
+    filter.list_layout("Wallets", selected.as_ref()).print(args.list.format(), records::WALLETS, pages, Ok).await
 }
 
 /// Options of `transfers`.
@@ -199,7 +227,7 @@ pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u
 #[command(group(clap::ArgGroup::new("subject").args(["player", "table"]).required(true).multiple(true)))]
 #[command(after_help = "\
 Transfers are listed newest first. The Amount and Balance columns refer to the wallet, and exclude chips at tables.
-The By column is filled in only if you have the role auditor or operator.")]
+The By column is filled in only if you have the role auditor or operator. --player also takes house and 'prize pool'.")]
 pub(in crate::cli) struct TransfersArgs {
     /// Filter by table ID or name. The table may be in any currency, so --currency is not needed.
     #[arg(long, value_name = "TABLE")]
@@ -220,7 +248,8 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
     let filter = &args.filter;
     let service = args.service.connect().await?;
 
-    let currency = filter.selected_currency(&args.list).filter(|name| args.table.is_none() || !name.is_empty());
+    let selected = filter.select_currency(&service, &args.list, args.table.is_some()).await?;
+    let currency = name_of(selected.as_ref());
     let table_id = find_table(&service, args.table.as_deref(), currency).await?;
 
     let [start_time, end_time] = period.bounds();
@@ -233,13 +262,13 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
         all_currencies: currency.is_none(),
         ..Default::default()
     };
-    let (_, pages) = service.list(request, args.list.limit()).await?;
+    let pages = filter.list(&service, request, args.list.limit()).await?;
     if let Some(table_id) = table_id.filter(|_| pages.is_empty()) {
         service.refuse_unknown_table(&table_id).await?;
     }
 
-    let layout = filter.list_layout("Transfers", currency).with_period(&period);
-    let is_short = args.list.format() == Format::Csv && filter.player_id() != HOUSE;
+    let layout = filter.list_layout("Transfers", selected.as_ref()).with_period(&period);
+    let is_short = args.list.format() == Format::Csv && Party::of(&filter.player_id()) == Party::Player;
     let columns = if is_short { records::TRANSFERS } else { records::ALL_TRANSFER_COLUMNS };
     layout.print(args.list.format(), columns, pages, Ok).await
 }
@@ -247,7 +276,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
 /// Options of `payments`.
 #[derive(Clone, Debug, clap::Args)]
 #[command(after_help = "\
-With --caller, the list also has the bonuses and refunds that this caller has paid from the house's wallet. Only the
+With --caller, the list also has this caller's payments from and to the house and the prize pool. Only the
 roles auditor and operator see the Caller column, and may use --caller.")]
 pub(in crate::cli) struct PaymentsArgs {
     /// Filter by the name in the caller's token or certificate.
@@ -268,7 +297,8 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
     let period = args.period.resolve(args.list.format().shows_zone())?;
     let service = args.service.connect().await?;
 
-    let currency = args.currency.select(args.list.format(), args.caller.is_some());
+    let selected = args.currency.select(&service, args.list.format(), args.caller.is_some()).await?;
+    let currency = name_of(selected.as_ref());
     let [start_time, end_time] = period.bounds();
     let request = pb::ListPaymentsRequest {
         start_time,
@@ -280,11 +310,14 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;
+    if pages.is_empty() {
+        args.currency.refuse_if_unused(&service).await?;
+    }
 
     let mut layout = match &args.caller {
-        Some(caller) => ListLayout::new(&format!("Payments by {caller}"), currency)
+        Some(caller) => ListLayout::new(&format!("Payments by {caller}"), selected.as_ref())
             .with_hint("the spelling of the caller's name (case matters)"),
-        None => ListLayout::new("Payments", currency),
+        None => ListLayout::new("Payments", selected.as_ref()),
     };
     if args.period.is_limited() {
         layout = layout.with_hint("the period");
@@ -292,7 +325,7 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
     if currency.is_some() {
         layout = layout.with_hint("the other currencies, with --all-currencies");
     }
-    let layout = layout.with_currency_chosen(args.currency.is_given()).with_period(&period);
+    let layout = layout.with_period(&period);
     layout.print(args.list.format(), books::PAYMENTS, pages, Ok).await
 }
 

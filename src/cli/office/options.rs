@@ -1,5 +1,7 @@
 //! Options shared by the back-office commands. They have the same names as the options of `export`.
 
+use super::service::Service;
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::parse_currency;
 use crate::engine::Currency;
 
@@ -11,20 +13,15 @@ impl Format {
 
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct CurrencyArgs {
-    /// The currency to show. If omitted, the default currency is used.
+    /// The currency to show. `--currency=` selects the default one. Without this option, it is the default one if the
+    /// room uses that, or else the room's only cash currency.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     currency: Option<Currency>,
 }
 
 impl CurrencyArgs {
-    /// Returns the currency's name, which is empty for the default currency.
-    pub fn name(&self) -> &str {
-        self.currency.as_ref().map_or("", Currency::as_str)
-    }
-
-    /// Whether the user chose a currency, which may be the default one.
-    pub const fn is_given(&self) -> bool {
-        self.currency.is_some()
+    pub const fn given(&self) -> Option<&Currency> {
+        self.currency.as_ref()
     }
 }
 
@@ -32,7 +29,7 @@ impl CurrencyArgs {
 #[derive(Clone, Debug, clap::Args)]
 pub(super) struct ListCurrencyArgs {
     /// List only this currency. `--currency=` selects the default one. Without this option, text output and the list of
-    /// one player or caller cover all currencies, and other CSV and JSON output covers the default one.
+    /// one player, table or caller cover all currencies. Other CSV and JSON output covers the same one as a report.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     currency: Option<Currency>,
     /// Include all currencies.
@@ -41,16 +38,29 @@ pub(super) struct ListCurrencyArgs {
 }
 
 impl ListCurrencyArgs {
-    /// Returns the name of the currency to list, or `None` for all currencies. Scripts pay from the CSV and JSON of a
-    /// whole room, so those must not mix currencies unless the user asks.
-    pub fn select(&self, format: Format, is_about_one_person: bool) -> Option<&str> {
-        let covers_all = self.all_currencies || is_about_one_person || format == Format::Text;
-        self.currency.as_ref().map(Currency::as_str).or((!covers_all).then_some(""))
+    /// Returns the currency to list, or `None` for all currencies. Scripts pay from the CSV and JSON of a whole room,
+    /// so those must not mix currencies unless the user asks.
+    pub async fn select(
+        &self,
+        service: &Service,
+        format: Format,
+        has_one_subject: bool,
+    ) -> anyhow::Result<Option<SelectedCurrency>> {
+        let covers_all = self.all_currencies || has_one_subject || format == Format::Text;
+        match &self.currency {
+            None if covers_all => Ok(None),
+            None => service.select_currency(None).await.map(Some),
+            // A player may list tables in a currency that she has no wallet in, so only an empty list is checked.
+            Some(given) => Ok(Some(SelectedCurrency::unchecked(given.to_string()))),
+        }
     }
 
-    /// Whether the user chose a currency, which may be the default one.
-    pub const fn is_given(&self) -> bool {
-        self.currency.is_some()
+    /// Explains an empty list by failing if the room has never used the given currency.
+    pub async fn refuse_if_unused(&self, service: &Service) -> anyhow::Result<()> {
+        match &self.currency {
+            Some(given) => service.select_currency(Some(given)).await.map(drop),
+            None => Ok(()),
+        }
     }
 }
 

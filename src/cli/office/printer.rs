@@ -8,12 +8,13 @@ use super::empty_result::explain_empty_result;
 use super::names::TableNames;
 use super::options::Format;
 use super::service::{Pages, Service};
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::times::{Period, format_local_time};
 use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{advise, warn, warn_if_capped, write};
 use crate::client::ListCall;
-use crate::engine::PlayerId;
+use crate::engine::{Currency, PlayerId};
 use crate::lists::table_names::find_named_tables;
 use crate::lists::{Cell, Column, csv_header, csv_line, csv_row, has_capped_sum, is_capped};
 use crate::pb;
@@ -23,19 +24,19 @@ use crate::text::{self, escape_for_terminal, escape_json, escape_line, isolate_r
 pub(super) struct ListLayout {
     title: String,
     /// The currency of the rows, or `None` if they can be in different currencies.
-    currency: Option<String>,
-    /// Whether the user chose the currency, and so knows that the others are left out.
-    is_currency_chosen: bool,
+    currency: Option<SelectedCurrency>,
     /// The players by whom the list is filtered.
     players: Vec<String>,
     /// The top-level fields of the JSON output, other than the rows.
     fields: Vec<(&'static str, Value)>,
+    /// The keys of the fields that `with_rare_total` has added.
+    rare_keys: Vec<&'static str>,
     /// The totals printed below the rows in text output.
     totals: Vec<Vec<Cell>>,
     zone: TimeZone,
     names: TableNames,
     /// Hints about possible typos in the options, printed if the list is empty. The dealer cannot detect such typos,
-    /// because it has no list of players or currencies.
+    /// because it has no list of players.
     hints: Vec<&'static str>,
     /// How to read the rows. It follows them in text output, and is advice with CSV and JSON.
     note: Option<&'static str>,
@@ -46,24 +47,22 @@ pub(super) struct ListLayout {
 impl ListLayout {
     /// Creates a layout whose title consists of `subject` and the currency. Pass `None` as the currency if the rows can
     /// be in different currencies.
-    pub fn new(subject: &str, currency: Option<&str>) -> ListLayout {
-        let title = match currency {
+    pub fn new(subject: &str, currency: Option<&SelectedCurrency>) -> ListLayout {
+        let name = currency.map(|currency| currency.name.as_str());
+        let title = match name {
             None => subject.to_owned(),
             Some("") => format!("{subject}, default currency"),
             Some(name) => format!("{subject}, currency {name}"),
         };
-        let fields = vec![("currency", currency.into())];
-        let hints =
-            currency.filter(|name| !name.is_empty()).map(|_| "the spelling of the currency").into_iter().collect();
         ListLayout {
             title,
-            currency: currency.map(str::to_owned),
-            is_currency_chosen: false,
+            currency: currency.cloned(),
             players: Vec::new(),
-            fields,
-            hints,
+            fields: vec![("currency", name.into())],
+            hints: Vec::new(),
             note: None,
             coverage: pb::ReportCoverage::default(),
+            rare_keys: Vec::new(),
             totals: Vec::new(),
             zone: TimeZone::UTC,
             names: TableNames::default(),
@@ -72,7 +71,7 @@ impl ListLayout {
 
     /// Creates the layout of a report, and warns if the report is incomplete. The title then says "(incomplete)" too,
     /// because the warning is lost when the report is saved to a file.
-    pub fn for_report(subject: &str, currency: &str, coverage: pb::ReportCoverage) -> ListLayout {
+    pub fn for_report(subject: &str, currency: &SelectedCurrency, coverage: pb::ReportCoverage) -> ListLayout {
         let pb::ReportCoverage { entry_count, pending_count, unreadable_count } = coverage;
         let gaps = [
             (pending_count, "are not counted yet", "Try again later"),
@@ -99,10 +98,6 @@ impl ListLayout {
         } else {
             CLEAN
         }
-    }
-
-    pub fn with_currency_chosen(self, is_currency_chosen: bool) -> ListLayout {
-        ListLayout { is_currency_chosen, ..self }
     }
 
     pub fn with_period(self, period: &Period) -> ListLayout {
@@ -139,9 +134,6 @@ impl ListLayout {
     pub fn with_player_hints(mut self, players: &[&PlayerId]) -> ListLayout {
         self.players = players.iter().map(ToString::to_string).collect();
         self.hints.insert(0, "the spelling of each player's ID (case matters)");
-        if self.currency.as_deref() == Some("") && !self.is_currency_chosen {
-            self.hints.push("the currency (without --currency, only the default currency is included)");
-        }
         self
     }
 
@@ -166,6 +158,17 @@ impl ListLayout {
         self.with_json_field(key, value)
     }
 
+    /// Adds a total that many rooms never have, so that text output shows it only if it is not zero. In CSV, it follows
+    /// all other totals, whose positions programs rely on.
+    pub fn with_rare_total(mut self, key: &'static str, label: &str, value: i64) -> ListLayout {
+        warn_if_capped(is_capped(value));
+        if value != 0 {
+            self.totals.push(vec![Cell::text(label), Cell::Integer(value)]);
+        }
+        self.rare_keys.push(key);
+        self.with_json_field(key, value)
+    }
+
     /// Prints the title, then `lines`, then the totals.
     pub fn print_text(&self, lines: Vec<String>) {
         let blocks = [vec![self.title.clone()], lines, align_rows(&self.totals, &self.zone, &self.names)];
@@ -174,8 +177,8 @@ impl ListLayout {
     }
 
     /// Prints rows that are already in memory.
-    pub fn print_rows_as_text<R>(self, columns: &[Column<R>], rows: &[R]) {
-        let mut printer = Printer::new(self, Format::Text, columns);
+    pub fn print_rows<R>(self, format: Format, columns: &[Column<R>], rows: &[R]) {
+        let mut printer = Printer::new(self, format, columns);
         for row in rows {
             printer.add(row);
         }
@@ -183,35 +186,33 @@ impl ListLayout {
     }
 
     /// Prints output that has totals but no rows. In CSV, the totals form a single row.
-    pub async fn print_totals(&self, format: Format, service: &Service) {
+    pub fn print_totals(&self, format: Format) {
         match format {
             Format::Text => self.print_text(Vec::new()),
             Format::Json => say!("{{{}}}", format_json_members(&self.fields)),
             Format::Csv => {
-                let numbers = self.fields.iter().filter(|(_, value)| value.is_number());
-                let (keys, values): (Vec<_>, Vec<_>) = numbers.map(|(key, value)| (*key, value.to_string())).unzip();
+                let mut numbers: Vec<_> = self.fields.iter().filter(|(_, value)| value.is_number()).collect();
+                numbers.sort_by_key(|(key, _)| self.rare_keys.contains(key));
+                let (keys, values): (Vec<_>, Vec<_>) =
+                    numbers.iter().map(|(key, value)| (*key, value.to_string())).unzip();
                 write(format_args!("{}{}", csv_line(&keys), csv_line(&values)));
             }
         }
         self.print_note(format);
-        self.warn_if_csv_omits_currencies(format, service, false).await;
+        self.warn_if_csv_omits_currencies(format);
     }
 
     /// Unlike the title of text output, an empty cell does not tell the reader that other currencies are missing.
-    async fn warn_if_csv_omits_currencies(&self, format: Format, service: &Service, has_rows: bool) {
-        if format == Format::Csv && self.currency.as_deref() == Some("") && !self.is_currency_chosen {
-            let in_use = service.read_currencies().await;
-            // In a room without the default currency, the explanation of the empty result names the others.
-            if has_rows || in_use.has_default() {
-                in_use.warn_if_omitted();
-            }
+    fn warn_if_csv_omits_currencies(&self, format: Format) {
+        if let Some(currency) = self.currency.as_ref().filter(|_| format == Format::Csv) {
+            currency.warn_of_others(false);
         }
     }
 
     async fn explain_empty_list(&self, service: &Service) {
         let hint =
             (!self.hints.is_empty()).then(|| format!("if you expected rows, check {}", self.hints.join(" and ")));
-        explain_empty_result(service, self.currency.as_deref(), &self.players, hint.as_deref()).await;
+        explain_empty_result(service, self.currency.as_ref(), &self.players, hint.as_deref()).await;
     }
 
     fn print_note(&self, format: Format) {
@@ -248,8 +249,8 @@ impl ListLayout {
             printer.layout.explain_empty_list(pages.service).await;
         } else {
             printer.layout.print_note(format);
+            printer.layout.warn_if_csv_omits_currencies(format);
         }
-        printer.layout.warn_if_csv_omits_currencies(format, pages.service, !printer.is_empty).await;
         warn_if_truncated(&pages);
         Ok(report_omissions(&printer.layout, &pages))
     }
@@ -324,13 +325,18 @@ impl<'a, R> Printer<'a, R> {
         write(format_args!("{}", std::mem::take(&mut self.buffer)))
     }
 
-    /// Removes the currency column from text output if no row has a named currency.
-    fn hide_default_currency(&mut self) {
-        let Some(column) = self.columns.iter().position(|column| column.key == "currency") else { return };
-        let is_named = |row: &Vec<Cell>| matches!(&row[column], Cell::Currency(name) if !name.is_empty());
-        if !self.table.iter().any(is_named) {
-            for row in &mut self.table {
-                row.remove(column);
+    /// Removes from text output each rare column that is blank, and the currency if no row has a named one.
+    fn hide_unused_columns(&mut self) {
+        for (index, column) in self.columns.iter().enumerate().rev() {
+            let is_unused = |row: &Vec<Cell>| match &row[index] {
+                Cell::Currency(name) => name.is_empty(),
+                cell => column.is_rare && cell.is_blank(),
+            };
+            // The first row has the headings.
+            if self.table[1..].iter().all(is_unused) {
+                for row in &mut self.table {
+                    row.remove(index);
+                }
             }
         }
     }
@@ -340,7 +346,7 @@ impl<'a, R> Printer<'a, R> {
         match self.format {
             Format::Text if self.is_empty => self.layout.print_text(vec!["Nothing was found.".to_owned()]),
             Format::Text => {
-                self.hide_default_currency();
+                self.hide_unused_columns();
                 self.layout.print_text(align_rows(&self.table, &self.layout.zone, &self.layout.names));
             }
             Format::Csv => {}
@@ -353,7 +359,7 @@ impl<'a, R> Printer<'a, R> {
 fn format_cell(cell: &Cell, zone: &TimeZone, names: &TableNames) -> String {
     let text = match cell {
         Cell::Absent => String::new(),
-        Cell::Currency(name) if name.is_empty() => "(default)".to_owned(),
+        Cell::Currency(name) if name.is_empty() => Currency::DEFAULT_LABEL.to_owned(),
         Cell::Text(text) | Cell::Currency(text) => text.clone(),
         Cell::Integer(number) => format_thousands(*number),
         Cell::Labelled(_, label) => (*label).to_owned(),

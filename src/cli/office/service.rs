@@ -6,9 +6,10 @@ use anyhow::anyhow;
 use tokio::time::{sleep, timeout};
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::currencies::CurrenciesInUse;
+use crate::cli::args::currencies::{DealerTooOld, SelectedCurrency};
 use crate::cli::output::warn;
 use crate::client::{Address, Call, Client, FailedCall, ListCall, Pager};
+use crate::engine::Currency;
 use crate::pb;
 
 /// The maximum page size that the service allows.
@@ -76,7 +77,7 @@ impl Service {
         let service = format!("the service at {}", self.address);
         match failed.reason.as_str() {
             // A dealer reports an unknown method with an error reason, but a proxy sends only the gRPC status code.
-            "METHOD_NOT_FOUND" => anyhow!("{service} is too old for this command: upgrade it"),
+            "METHOD_NOT_FOUND" => DealerTooOld(format!("{service} is too old for this command: upgrade it")).into(),
             "Unimplemented" => anyhow!(failed).context(format!("{service} is too old for this command: upgrade it")),
             _ => anyhow!(failed).context(service),
         }
@@ -109,8 +110,8 @@ impl Service {
         Ok(())
     }
 
-    pub async fn read_currencies(&self) -> CurrenciesInUse {
-        CurrenciesInUse::from_response(self.call(CurrenciesInUse::request()).await.unwrap_or_default())
+    pub async fn select_currency(&self, given: Option<&Currency>) -> anyhow::Result<SelectedCurrency> {
+        SelectedCurrency::resolve(given, |request| self.call(request)).await
     }
 }
 

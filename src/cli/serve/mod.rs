@@ -89,7 +89,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         let log_keys = log::prepare_keys(&url, log_keys, old_verifier_keys, &store, &world).await?;
         _ = announcer.console_keys.set(log_keys.house_keys);
         let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, start::limits(config));
-        let dealer = Arc::new(dealer.with_log_keys(log_keys.signers));
+        let dealer = Arc::new(dealer.with_log_keys(log_keys.signers).with_cash_currencies(config.cash_currencies()));
         dealer.set_guard(Arc::clone(&guard));
         // A first start has created its keys only now.
         anyhow::Ok((dealer, witness_file.map(|file| (file, options.read_key_name()))))

@@ -1,21 +1,23 @@
 //! Refuses a payment that its wallet does not cover, before the visitor is asked to confirm it. The dealer checks the
 //! balance again when it books the payment.
 
-use super::form::{Form, parse_number, validation_error};
+use super::form::{Form, Subject, parse_number, validation_error};
 use super::subject::{SubjectDetails, form_player_id};
 use crate::client::Problem;
 use crate::console::context::PageContext;
 use crate::console::html::errors;
-use crate::ledger::HOUSE;
+use crate::ledger::{HOUSE, PRIZE_POOL, Party};
 use crate::pb;
 
 /// Returns the refusal if the form takes more chips from a wallet than that holds. If the visitor cannot read the
 /// wallet, only the dealer decides.
 pub async fn find_shortfall(page: &PageContext, form: &Form, details: &SubjectDetails) -> Option<Problem> {
     let (field, payer) = match form.method {
-        "Withdraw" | "SeizeChips" | "AddChips" => ("amount", form_player_id(page)),
+        "PayIntoPool" if form.subject == Subject::Room => ("amount", HOUSE.to_owned()),
+        "Withdraw" | "SeizeChips" | "AddChips" | "PayToHouse" | "PayIntoPool" => ("amount", form_player_id(page)),
         "TakeSeat" => ("buy_in", form_player_id(page)),
         "PayFromHouse" => ("amount", HOUSE.to_owned()),
+        "PayFromPool" => ("amount", PRIZE_POOL.to_owned()),
         _ => return None,
     };
     let amount = parse_number(&page.params, field)?;
@@ -25,7 +27,7 @@ pub async fn find_shortfall(page: &PageContext, form: &Form, details: &SubjectDe
 
     if amount <= wallet.balance {
         None
-    } else if wallet.seq == 0 && payer != HOUSE {
+    } else if wallet.seq == 0 && Party::of(&payer) == Party::Player {
         Some(validation_error(&[(field, "this player has no such wallet: check the spelling, and any currency")]))
     } else {
         Some(refuse_amount(field, &payer, wallet.balance))
@@ -33,6 +35,10 @@ pub async fn find_shortfall(page: &PageContext, form: &Form, details: &SubjectDe
 }
 
 pub fn refuse_amount(field: &str, payer: &str, balance: i64) -> Problem {
-    let wallet = if payer == HOUSE { "the house's wallet" } else { "the wallet" };
+    let wallet = match Party::of(payer) {
+        Party::Player => "the wallet",
+        Party::House => "the house's wallet",
+        Party::Pool => "the prize pool",
+    };
     validation_error(&[(field, &errors::explain_low_balance(wallet, balance))])
 }

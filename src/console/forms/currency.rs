@@ -30,14 +30,20 @@ pub async fn ask_about_new_currency(page: &PageContext, form: &Form, suggestions
     let name = field_name(form).filter(|_| ["Deposit", "CreateTable"].contains(&form.method))?;
     let currency = page.param(name);
     let known = &suggestions.currencies.names;
-    if known.contains(&currency) || (known.is_empty() && currency.is_empty()) {
+    // A room that has declared its currencies refuses a new one itself.
+    if known.contains(&currency) || (known.is_empty() && currency.is_empty()) || suggestions.currencies.is_declared {
         return None;
     }
 
-    // The suggestions may lack a currency. The dealer itself rejects an invalid name.
-    let request = pb::ListWalletsRequest { currency: currency.clone(), page_size: 1, ..Default::default() };
-    if !call!(page, wallets.list_wallets(request)).ok()?.wallets.is_empty() {
-        return None;
+    // The dealer itself rejects an invalid name.
+    let request = pb::ListCurrenciesRequest { currency: currency.clone(), ..Default::default() };
+    if !currency.is_empty() && call!(page, wallets.list_currencies(request)).ok()?.tournament_count > 0 {
+        return (form.method == "CreateTable").then(|| {
+            html! {
+                p.notice.warn { b { (format::text(&currency)) } " is the currency of a tournament, and not cash." }
+                div.field { label { input type="checkbox" required; " Play a cash game for these chips" } }
+            }
+        });
     }
 
     let label = format::text(currency_label(&currency));

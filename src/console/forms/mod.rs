@@ -27,7 +27,7 @@ use super::html::widgets;
 use super::http::{self, PageResult};
 use crate::client::{Problem, ProblemKind};
 
-const FORMS: [&Form; 24] = [
+const FORMS: [&Form; 30] = [
     &game::START,
     &settings::CREATE,
     &settings::CHANGE,
@@ -39,6 +39,12 @@ const FORMS: [&Form; 24] = [
     &wallets::WITHDRAW,
     &wallets::PAY_BONUS,
     &wallets::PAY_REFUND,
+    &wallets::PAY_PRIZE,
+    &wallets::RETURN_ENTRY,
+    &wallets::TAKE_FEE,
+    &wallets::TAKE_BACK,
+    &wallets::TAKE_ENTRY,
+    &wallets::PAY_GUARANTEE,
     &wallets::COLLECT_RAKE,
     &hands::VOID,
     &hands::OPEN_DECK,

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 
 use super::form::{Form, parse_number};
-use super::wallets::PAY_BONUS;
+use super::wallets::{describe_internal_payment, named_player};
 use crate::console::context::PageContext;
 use crate::console::html::format;
 use crate::pb::{self, TransferType};
@@ -17,14 +17,12 @@ pub async fn warn_of_equal_payment(page: &PageContext, form: &Form) -> Option<Ma
     let (noun, kind, is_seizure) = match form.method {
         "Deposit" => ("deposit", TransferType::Deposit, false),
         "Withdraw" => ("withdrawal", TransferType::Withdrawal, false),
-        "PayFromHouse" if form.name == PAY_BONUS.name => ("bonus", TransferType::Bonus, false),
-        "PayFromHouse" => ("refund", TransferType::Refund, false),
         "SeizeChips" => ("seizure", TransferType::Withdrawal, true),
-        _ => return None,
+        _ => describe_internal_payment(form).map(|(noun, kind)| (noun, kind, false))?,
     };
     let amount = parse_number(&page.params, "amount")?;
 
-    let [player_id, currency] = ["player_id", "currency"].map(|name| page.param(name));
+    let (player_id, currency) = (named_player(page, kind), page.param("currency"));
     let request = pb::ListTransfersRequest { player_id, currency, page_size: MAX_TRANSFERS, ..Default::default() };
     let Ok(newest) = call!(page, wallets.list_transfers(request)) else {
         return Some(html! { "The wallet's transfers cannot be read. Check that this " (noun) " is not booked yet." });

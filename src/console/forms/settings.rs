@@ -59,7 +59,7 @@ const FIELDS: &[Field] = &[
     Field::advanced("settings.spectator_delay", "Delay for spectators", Seconds, "Such as 2 min. Empty: none."),
     Field::advanced("settings.rake.none_on_third_street", "No rake on third street", Checkbox, "If a hand ends there."),
     // Keep this field last: the currency cannot be changed, so `CHANGE` omits the last field.
-    Field::advanced("settings.currency", "Currency", Currency, "Empty: the default. It never changes."),
+    Field::optional("settings.currency", "Currency", Currency, "Empty: the default. It never changes."),
 ];
 
 /// The initial values of the form for a new table.

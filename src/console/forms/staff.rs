@@ -309,7 +309,7 @@ async fn seize_chips(page: &PageContext) -> PageResult {
     let (currency, case_id) = (page.param("currency"), shown_case_id(page));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::SeizeChipsRequest { player_id, amount, currency, case_id, reason, request_id };
-    Ok(redirect_to_wallet(page, call!(page, staff.seize_chips(request))?.wallet))
+    Ok(redirect_to_wallet(page, call!(page, staff.seize_chips(request))?.wallet).await)
 }
 
 async fn revoke_tokens(page: &PageContext) -> PageResult {

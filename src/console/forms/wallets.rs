@@ -7,11 +7,12 @@ use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_res
 use crate::client::Problem;
 use crate::console::cases;
 use crate::console::context::PageContext;
-use crate::console::http::{PageResult, Response, redirect};
-use crate::ledger::HOUSE;
+use crate::console::http::{DEFAULT_CURRENCY, PageResult, Response, redirect};
+use crate::console::suggestions::list_currencies;
+use crate::ledger::{HOUSE, PRIZE_POOL};
 use crate::pb::{self, TransferType};
 
-/// How often a withdrawal is tried. Each failure means that another transfer of the same wallet was booked first.
+/// How often a payment from a wallet is tried. Each failure means that another transfer of the same wallet was booked first.
 const MAX_ATTEMPTS: u32 = 100;
 
 const PAYMENT_FIELDS: &[Field] = &[
@@ -41,27 +42,100 @@ pub const WITHDRAW: Form = Form {
     subject: Subject::Wallet,
     fields: PAYMENT_FIELDS,
     needs_confirmation: true,
-    run: |page| Box::pin(withdraw(page)),
+    run: |page| Box::pin(take_from_wallet(page, TransferType::Withdrawal)),
 };
 
 pub const PAY_BONUS: Form = Form {
     name: "pay-bonus",
     title: "Pay a bonus",
-    effect: "Moves chips from the house's wallet to a player's, such as rakeback or a prize. It is not a deposit.",
+    effect: "Moves chips from the house's wallet to a player's, such as rakeback. It is not a deposit.",
     method: "PayFromHouse",
     subject: Subject::Wallet,
     fields: PAYMENT_FIELDS,
     needs_confirmation: true,
-    run: |page| Box::pin(pay_from_house(page, TransferType::Bonus)),
+    run: |page| Box::pin(pay_to_player(page, TransferType::Bonus)),
 };
 
 pub const PAY_REFUND: Form = Form {
     name: "pay-refund",
     title: "Refund",
     effect: "Moves chips from the house's wallet to a player's, to make up for a loss. It is not a deposit.",
-    run: |page| Box::pin(pay_from_house(page, TransferType::Refund)),
+    run: |page| Box::pin(pay_to_player(page, TransferType::Refund)),
     ..PAY_BONUS
 };
+
+pub const PAY_PRIZE: Form = Form {
+    name: "pay-prize",
+    title: "Pay a prize",
+    effect: "Moves chips from the prize pool to a player's wallet. It is not a deposit.",
+    method: "PayFromPool",
+    run: |page| Box::pin(pay_to_player(page, TransferType::Prize)),
+    ..PAY_BONUS
+};
+
+pub const RETURN_ENTRY: Form = Form {
+    name: "return-entry",
+    title: "Return an entry",
+    effect: "Moves chips from the prize pool back to a player who does not play. To return a fee too, use Refund.",
+    run: |page| Box::pin(pay_to_player(page, TransferType::ReturnedEntry)),
+    ..PAY_PRIZE
+};
+
+pub const TAKE_FEE: Form = Form {
+    name: "take-fee",
+    title: "Take a fee",
+    effect: "Moves chips from a player's wallet to the house's, such as a tournament's fee. It is not a withdrawal.",
+    method: "PayToHouse",
+    run: |page| Box::pin(take_from_wallet(page, TransferType::Fee)),
+    ..PAY_BONUS
+};
+
+pub const TAKE_BACK: Form = Form {
+    name: "take-back",
+    title: "Take chips back",
+    effect: "Moves chips from a player's wallet to the house's, to correct a mistake such as a wrong bonus.",
+    run: |page| Box::pin(take_from_wallet(page, TransferType::Correction)),
+    ..TAKE_FEE
+};
+
+pub const TAKE_ENTRY: Form = Form {
+    name: "take-entry",
+    title: "Take an entry",
+    effect: "Moves chips from a player's wallet into the prize pool. It does not seat the player.",
+    method: "PayIntoPool",
+    run: |page| Box::pin(take_from_wallet(page, TransferType::Entry)),
+    ..PAY_BONUS
+};
+
+pub const PAY_GUARANTEE: Form = Form {
+    name: "pay-guarantee",
+    title: "Pay a guarantee",
+    effect: "Moves chips from the house's wallet into the prize pool. They can leave it only for players.",
+    subject: Subject::Room,
+    fields: PAYMENT_FIELDS.split_at(1).1,
+    run: |page| Box::pin(take_from_wallet(page, TransferType::Guarantee)),
+    ..TAKE_ENTRY
+};
+
+/// Returns the noun and the type of a form's payment, if it moves chips between two wallets.
+pub fn describe_internal_payment(form: &Form) -> Option<(&'static str, TransferType)> {
+    let kinds = [
+        (PAY_BONUS.name, "bonus", TransferType::Bonus),
+        (PAY_REFUND.name, "refund", TransferType::Refund),
+        (PAY_PRIZE.name, "prize", TransferType::Prize),
+        (RETURN_ENTRY.name, "return of an entry", TransferType::ReturnedEntry),
+        (TAKE_FEE.name, "fee", TransferType::Fee),
+        (TAKE_BACK.name, "correction", TransferType::Correction),
+        (TAKE_ENTRY.name, "entry", TransferType::Entry),
+        (PAY_GUARANTEE.name, "guarantee", TransferType::Guarantee),
+    ];
+    kinds.into_iter().find(|(name, ..)| *name == form.name).map(|(_, noun, kind)| (noun, kind))
+}
+
+/// Returns the `player_id` of a payment's request.
+pub fn named_player(page: &PageContext, kind: TransferType) -> String {
+    if kind == TransferType::Guarantee { HOUSE.to_owned() } else { page.param("player_id") }
+}
 
 pub const COLLECT_RAKE: Form = Form {
     name: "collect-rake",
@@ -79,40 +153,67 @@ async fn deposit(page: &PageContext) -> PageResult {
         ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
     let request = pb::DepositRequest { player_id, amount, request_id, currency, reference, expected_seq: None };
-    Ok(redirect_to_wallet(page, call!(page, wallets.deposit(request))?.wallet))
+    Ok(redirect_to_wallet(page, call!(page, wallets.deposit(request))?.wallet).await)
 }
 
-/// Withdraws with `expected_seq`. That makes a rejection final: a delayed copy cannot be booked after the next deposit.
-async fn withdraw(page: &PageContext) -> PageResult {
-    let [player_id, currency, reference, request_id] =
-        ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
-    let amount = parse_number(&page.params, "amount").unwrap_or_default();
-    let wallet = pb::GetWalletRequest { player_id: player_id.clone(), currency: currency.clone() };
-    let mut request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference, expected_seq: None };
+/// Sends a payment with `expected_seq`. That makes a rejection final: a delayed copy cannot be booked after the next
+/// deposit.
+async fn take_from_wallet(page: &PageContext, kind: TransferType) -> PageResult {
+    let wallet = pb::GetWalletRequest { player_id: named_player(page, kind), currency: page.param("currency") };
 
     let mut attempts = 0;
     loop {
         attempts += 1;
-        request.expected_seq = Some(call!(page, wallets.get_wallet(wallet.clone()))?.wallet.unwrap_or_default().seq);
-        match call!(page, wallets.withdraw(request.clone())) {
+        let seq = call!(page, wallets.get_wallet(wallet.clone()))?.wallet.unwrap_or_default().seq;
+        match try_take_from_wallet(page, kind, seq).await {
             Err(problem) if problem.reason == "WALLET_CHANGED" && attempts < MAX_ATTEMPTS => {}
-            response => return Ok(redirect_to_wallet(page, response?.wallet)),
+            wallet => return Ok(redirect_to_wallet(page, wallet?).await),
         }
     }
 }
 
-async fn pay_from_house(page: &PageContext, kind: TransferType) -> PageResult {
-    let [player_id, currency, reference, request_id] =
-        ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
+async fn try_take_from_wallet(page: &PageContext, kind: TransferType, seq: i32) -> PageResult<Option<pb::Wallet>> {
+    let [currency, reference, request_id] = ["currency", "reference", "request_id"].map(|name| page.param(name));
     let amount = parse_number(&page.params, "amount").unwrap_or_default();
-    let request = pb::PayFromHouseRequest { player_id, amount, request_id, r#type: kind.into(), currency, reference };
-    let paid = call!(page, wallets.pay_from_house(request)).map_err(name_house_as_payer)?;
-    Ok(redirect_to_wallet(page, paid.wallet))
+    let (player_id, r#type, expected_seq) = (named_player(page, kind), kind.into(), Some(seq));
+
+    Ok(match kind {
+        TransferType::Withdrawal => {
+            let request = pb::WithdrawRequest { player_id, amount, request_id, currency, reference, expected_seq };
+            call!(page, wallets.withdraw(request))?.wallet
+        }
+        TransferType::Fee | TransferType::Correction => {
+            let request =
+                pb::PayToHouseRequest { player_id, amount, request_id, r#type, currency, reference, expected_seq };
+            call!(page, wallets.pay_to_house(request))?.wallet
+        }
+        _ => {
+            let request =
+                pb::PayIntoPoolRequest { player_id, amount, request_id, r#type, currency, reference, expected_seq };
+            call!(page, wallets.pay_into_pool(request))?.wallet
+        }
+    })
 }
 
-/// Names the player's suspensions in the confirmation of a payment from the house, which none of them prevents.
+async fn pay_to_player(page: &PageContext, kind: TransferType) -> PageResult {
+    let [player_id, currency, reference, request_id] =
+        ["player_id", "currency", "reference", "request_id"].map(|name| page.param(name));
+    let (amount, r#type) = (parse_number(&page.params, "amount").unwrap_or_default(), kind.into());
+
+    let wallet = if matches!(kind, TransferType::Bonus | TransferType::Refund) {
+        let request = pb::PayFromHouseRequest { player_id, amount, request_id, r#type, currency, reference };
+        call!(page, wallets.pay_from_house(request)).map_err(|problem| name_payer(problem, HOUSE))?.wallet
+    } else {
+        let request = pb::PayFromPoolRequest { player_id, amount, request_id, r#type, currency, reference };
+        call!(page, wallets.pay_from_pool(request)).map_err(|problem| name_payer(problem, PRIZE_POOL))?.wallet
+    };
+    Ok(redirect_to_wallet(page, wallet).await)
+}
+
+/// Names the player's suspensions in the confirmation of a payment from the house or the pool, which none of them
+/// prevents.
 pub async fn warn_of_suspension(page: &PageContext, form: &Form) -> Markup {
-    if form.method != "PayFromHouse" {
+    if !["PayFromHouse", "PayFromPool"].contains(&form.method) {
         return html! {};
     }
     let Ok(open) = cases::list_open_cases(page, page.params.get("player_id")).await else {
@@ -121,10 +222,10 @@ pub async fn warn_of_suspension(page: &PageContext, form: &Form) -> Markup {
     html! { @for case in &open { p.notice.warn { (cases::render_summary(page, case)) } } }
 }
 
-/// The form shows the player's wallet, so a refusal must say that it is about the house's.
-fn name_house_as_payer(problem: Problem) -> Problem {
+/// The form shows the player's wallet, so a refusal must say that it is about the payer's.
+fn name_payer(problem: Problem, payer: &str) -> Problem {
     match problem.metadata_value("balance").and_then(|balance| balance.parse().ok()) {
-        Some(balance) if problem.reason == "BALANCE_TOO_LOW" => refuse_amount("amount", HOUSE, balance),
+        Some(balance) if problem.reason == "BALANCE_TOO_LOW" => refuse_amount("amount", payer, balance),
         _ => problem,
     }
 }
@@ -135,14 +236,13 @@ async fn collect_rake(page: &PageContext) -> PageResult {
     if collected.amount == 0 {
         return Ok(redirect(&format!("/tables/{}?done=no-rake", page.params.get("table_id"))));
     }
-    Ok(redirect_to_wallet(page, collected.wallet))
+    Ok(redirect_to_wallet(page, collected.wallet).await)
 }
 
-pub fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) -> Response {
+/// Leads to the wallet that has changed. Without its currency, the player's page could begin with another.
+pub async fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) -> Response {
     let wallet = wallet.unwrap_or_default();
-    redirect_to_result(
-        page,
-        "/player",
-        &[("id", &wallet.player_id), ("currency", page.link_to_currency(&wallet.currency))],
-    )
+    let needs_label = wallet.currency.is_empty() && list_currencies(page, &wallet.player_id).await.may_have_named();
+    let currency = if needs_label { DEFAULT_CURRENCY } else { page.link_to_currency(&wallet.currency) };
+    redirect_to_result(page, "/player", &[("id", &wallet.player_id), ("currency", currency)])
 }

@@ -34,13 +34,17 @@ pub fn damage_notices(noun: &str, ids: &[String]) -> Markup {
 /// Renders `rows` as a table. `none` is the message to show if there are no rows. A heading that starts with `#` marks
 /// a numeric column.
 pub fn data_table<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>, none: &str) -> Markup {
-    let rows: Vec<_> = rows.collect();
+    render_table(&headings, &rows.map(Vec::from).collect::<Vec<_>>(), none)
+}
+
+/// Like [`data_table`], for a table whose columns depend on its data.
+pub fn render_table(headings: &[&str], rows: &[Vec<Markup>], none: &str) -> Markup {
     let class = |heading: &str| heading.starts_with('#').then_some("n");
     html! {
         @if rows.is_empty() { p.empty { (none) } } @else {
-            div.scroll tabindex="0" { table.wide[N > 3] {
+            div.scroll tabindex="0" { table.wide[headings.len() > 3] {
                 thead { tr { @for name in headings { th class=[class(name)] { (name.trim_start_matches('#')) } } } }
-                tbody { @for row in &rows {
+                tbody { @for row in rows {
                     tr { @for (cell, name) in row.iter().zip(headings) {
                         td class=[class(name)] data-name=(name.trim_start_matches('#')) { (cell) }
                     } }

@@ -8,7 +8,10 @@ use crate::console::html::widgets::{self, amount};
 use crate::console::html::{format, links};
 use crate::console::http::{self, PageResult};
 use crate::console::layout;
-use crate::lists::books::{OWED_NOTE, STANDBY_NOTE, STATEMENT_NOTE};
+use crate::lists::books::{
+    BOOKS, OWED_NOTE, STANDBY_NOTE, STATEMENT, STATEMENT_NOTE, is_empty_statement, owed_to_players,
+};
+use crate::lists::{Cell, Column};
 use crate::pb;
 
 const FILTER: [(&str, &str); 3] = [("from", "First day"), ("to", "Last day"), ("currency", "Currency")];
@@ -87,56 +90,44 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
         return Ok(render_no_chips(page, &notices, OWED_NOTE));
     }
 
-    let flows = [
-        ("Deposits", total.deposits),
-        ("Withdrawals", total.withdrawals),
-        ("Rake", total.rake),
-        ("Bonuses", total.bonuses),
-        ("Refunds", total.refunds),
-    ];
-    let places = [
-        ("In players' wallets", opening.in_wallets, closing.in_wallets),
-        ("At seats", opening.at_seats, closing.at_seats),
-        ("Rake at tables", opening.uncollected_rake, closing.uncollected_rake),
-        ("In the house's wallet", opening.in_house_wallet, closing.in_house_wallet),
-        ("All chips", opening.total, closing.total),
-    ];
-    let places = places.map(|(name, opening, closing)| [widgets::plain_text(name), amount(opening), amount(closing)]);
-
-    let headings = [
-        "Day",
-        "#Opening",
-        "#Deposits",
-        "#Withdrawals",
-        "#Rake",
-        "#Bonuses",
-        "#Refunds",
-        "#Closing",
-        "#Owed to players",
-    ];
-    let days = report.rows.iter().map(|row| {
+    let rare = find_rare_columns(BOOKS, &total);
+    let flows = |row: &pb::BooksRow| {
+        let usual = [
+            ("Deposits", row.deposits),
+            ("Withdrawals", row.withdrawals),
+            ("Rake", row.rake),
+            ("Bonuses", row.bonuses),
+            ("Refunds", row.refunds),
+        ];
+        usual.into_iter().map(|(name, chips)| (name, amount(chips))).chain(render_cells(&rare, row)).collect::<Vec<_>>()
+    };
+    let figures = |row: &pb::BooksRow| {
         let [opening, closing] = [row.opening, row.closing].map(Option::unwrap_or_default);
-        [
-            widgets::plain_text(&row.day),
-            amount(opening.total),
-            amount(row.deposits),
-            amount(row.withdrawals),
-            amount(row.rake),
-            amount(row.bonuses),
-            amount(row.refunds),
-            amount(closing.total),
-            amount(closing.in_wallets.saturating_add(closing.at_seats)),
-        ]
-    });
+        let last = vec![("Closing", amount(closing.total)), ("Owed to players", amount(owed_to_players(closing)))];
+        [vec![("Opening", amount(opening.total))], flows(row), last].concat()
+    };
+
+    let has_pool = [opening.in_prize_pool, total.entries, total.guarantees] != [0; 3];
+    let places = [
+        Some(("In players' wallets", opening.in_wallets, closing.in_wallets)),
+        Some(("At seats", opening.at_seats, closing.at_seats)),
+        has_pool.then_some(("In the prize pool", opening.in_prize_pool, closing.in_prize_pool)),
+        Some(("Rake at tables", opening.uncollected_rake, closing.uncollected_rake)),
+        Some(("In the house's wallet", opening.in_house_wallet, closing.in_house_wallet)),
+        Some(("All chips", opening.total, closing.total)),
+    ];
+    let places = places.into_iter().flatten();
+    let places = places.map(|(name, opening, closing)| [widgets::plain_text(name), amount(opening), amount(closing)]);
+    let days = report.rows.iter().map(|row| (&*row.day, figures(row)));
 
     Ok(html! {
         (notices)
-        (widgets::render_key_figures(&flows.map(|(name, chips)| (name, amount(chips)))))
-        (widgets::data_table(["Chips", "#Opening", "#Closing"], places.into_iter(), ""))
-        p.muted { "The room owes its players the chips in their wallets and at seats. Withdrawals include seizures." }
-        p.muted { "Bonuses and refunds come from the house's wallet, so they do not change the total." }
+        (widgets::render_key_figures(&flows(&total)))
+        (widgets::data_table(["Chips", "#Opening", "#Closing"], places, ""))
+        p.muted { "The room owes its players the chips in their wallets, at seats and in the prize pool." }
+        p.muted { "Only deposits and withdrawals change the total. Withdrawals include seizures." }
         p.muted { (OWED_NOTE) }
-        (widgets::data_table(headings, days, NO_DAYS))
+        (render_days(days))
         (links::pager(page, "days", &report.next_page_token))
         (links::csv_button_with_params(page, "books", &["from", "to", "currency"]))
     })
@@ -147,37 +138,61 @@ async fn render_statement(page: &PageContext) -> PageResult<Markup> {
 
     let total = report.total.unwrap_or_default();
     let notices = render_notices(report.coverage, total.provisional, total.standby_behind);
-    if [total.opening.unwrap_or_default().total, total.deposits, total.bonuses, total.refunds] == [0; 4] {
+    if is_empty_statement(&total) {
         return Ok(render_no_chips(page, &notices, STATEMENT_NOTE));
     }
 
+    let rare = find_rare_columns(STATEMENT, &total);
     let figures = |row: &pb::StatementRow| {
-        [
+        let mut figures = vec![
             ("Opening", amount(row.opening.unwrap_or_default().total)),
             ("Deposits", amount(row.deposits)),
             ("Withdrawals", amount(row.withdrawals)),
             ("Bonuses", amount(row.bonuses)),
             ("Refunds", amount(row.refunds)),
-            ("Result", format::gain_or_loss(row.result)),
-            ("Closing", amount(row.closing.unwrap_or_default().total)),
-        ]
+        ];
+        figures.extend(render_cells(&rare, row));
+        figures.push(("Result", format::gain_or_loss(row.result)));
+        figures.push(("Closing", amount(row.closing.unwrap_or_default().total)));
+        figures
     };
-    let headings = ["Day", "#Opening", "#Deposits", "#Withdrawals", "#Bonuses", "#Refunds", "#Result", "#Closing"];
-    let days = report.rows.iter().map(|row| {
-        let [opening, deposits, withdrawals, bonuses, refunds, result, closing] =
-            figures(row).map(|(_, figure)| figure);
-        [widgets::plain_text(&row.day), opening, deposits, withdrawals, bonuses, refunds, result, closing]
-    });
+    let days = report.rows.iter().map(|row| (&*row.day, figures(row)));
 
     Ok(html! {
         (notices)
         (widgets::render_key_figures(&figures(&total)))
         p.muted { (STATEMENT_NOTE) }
-        (widgets::data_table(headings, days, NO_DAYS))
+        (render_days(days))
         (links::pager(page, "days", &report.next_page_token))
         p.muted { "Chips at seats are included. The result is after the rake, and withdrawals include any seizure." }
         (links::csv_button_with_params(page, "statement", &["id", "from", "to", "currency"]))
     })
+}
+
+/// Returns the columns of those payments that many rooms never have, but this period does.
+fn find_rare_columns<'a, R>(columns: &'a [Column<R>], total: &R) -> Vec<&'a Column<R>> {
+    let is_payment = |column: &&Column<R>| column.is_rare && !column.key.starts_with("closing");
+    columns.iter().filter(is_payment).filter(|column| !(column.cell)(total).is_blank()).collect()
+}
+
+fn render_cells<R>(columns: &[&Column<R>], row: &R) -> Vec<(&'static str, Markup)> {
+    let render = |column: &&Column<R>| match (column.cell)(row) {
+        Cell::Integer(chips) => Some((column.heading?, amount(chips))),
+        _ => None,
+    };
+    columns.iter().filter_map(render).collect()
+}
+
+/// Renders a row for each day. All days have the same figures.
+fn render_days<'a>(days: impl Iterator<Item = (&'a str, Vec<(&'static str, Markup)>)>) -> Markup {
+    let (mut headings, mut rows) = (Vec::new(), Vec::new());
+    for (day, figures) in days {
+        let (names, cells): (Vec<_>, Vec<_>) = figures.into_iter().unzip();
+        headings = names.iter().map(|name| format!("#{name}")).collect();
+        rows.push([vec![widgets::plain_text(day)], cells].concat());
+    }
+    let headings: Vec<&str> = ["Day"].into_iter().chain(headings.iter().map(String::as_str)).collect();
+    widgets::render_table(&headings, &rows, NO_DAYS)
 }
 
 /// Replaces a report whose figures are all zero.

@@ -10,7 +10,7 @@ use super::{books, downloads, hands, lobby, pairs, payments, player, quick_losse
 use crate::client::Pager;
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
-use crate::ledger::HOUSE;
+use crate::ledger::Party;
 use crate::lists::books::{BOOKS, PAYMENTS, STATEMENT};
 use crate::lists::table_names::find_named_tables;
 use crate::lists::{Column, csv_header, csv_line, csv_row, has_capped_sum, records, reports};
@@ -116,7 +116,7 @@ fn table_changes_request(page: &PageContext) -> pb::ListTableChangesRequest {
 }
 
 fn transfer_columns(page: &PageContext) -> &'static [Column<pb::Transfer>] {
-    if transfers_request(page).player_id == HOUSE {
+    if Party::of(&transfers_request(page).player_id) != Party::Player {
         records::ALL_TRANSFER_COLUMNS
     } else if page.params.has("actors") {
         records::TRANSFERS

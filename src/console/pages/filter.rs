@@ -91,7 +91,7 @@ fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
 /// Says what the figures below cover. The fields cannot, because they also show what was typed but not sent.
 fn render_scope(page: &PageContext) -> Markup {
     // A page without a list of currencies shows all of them, or that of one table.
-    let has_one_currency = !page.currencies.names.is_empty() || page.path == "/results";
+    let has_one_currency = !page.currencies.names.is_empty() || page.currencies.is_partial || page.path == "/results";
 
     html! {
         @if let Some((first, last)) = days::describe_period(page) {

@@ -72,7 +72,7 @@ async fn render_list(page: &PageContext) -> PageResult<Markup> {
                 (links::player(page, &payment.player_id, &payment.currency))
                 @if !payment.currency.is_empty() { " " span.tag { (format::text(&payment.currency)) } }
             },
-            html! { (payment_type(payment)) (format::actor_note(payment.actor.as_ref())) },
+            html! { (payment_type(payment).replace('_', " ")) (format::actor_note(payment.actor.as_ref())) },
             format::text(&payment.reference),
             format::gain_or_loss(payment.amount),
         ]

@@ -10,11 +10,20 @@ use crate::console::html::{charts, format, links};
 use crate::console::http::{self, PageResult, url};
 use crate::console::layout;
 use crate::identity::Role;
-use crate::ledger::HOUSE;
+use crate::ledger::Party;
 use crate::pb::{self, TransferType};
 
 const PAGE_SIZE: i32 = 10;
 const SESSIONS_PAGE_SIZE: i32 = 25;
+
+/// The method, name and title of each form that a cashier rarely needs.
+const OTHER_PAYMENTS: [(&str, &str, &str); 5] = [
+    ("PayToHouse", "take-back", "Take chips back"),
+    ("PayToHouse", "take-fee", "Take a fee"),
+    ("PayIntoPool", "take-entry", "Take an entry"),
+    ("PayFromPool", "return-entry", "Return an entry"),
+    ("PayFromPool", "pay-prize", "Pay a prize"),
+];
 
 pub async fn page(page: &PageContext) -> PageResult {
     let id = shown_player_id(page);
@@ -23,7 +32,8 @@ pub async fn page(page: &PageContext) -> PageResult {
     }
 
     let currency = page.currency();
-    let is_house = id == HOUSE;
+    let party = Party::of(id);
+    let is_player = party == Party::Player;
     let all = pb::ListWalletsRequest {
         player_id: id.into(),
         all_currencies: true,
@@ -39,7 +49,7 @@ pub async fn page(page: &PageContext) -> PageResult {
         div.heading {
             h1 { (format::text(id)) @if !currency.is_empty() { " " span.tag { (format::text(currency)) } } }
             div.buttons {
-                @if !is_house {
+                @if is_player {
                     @if page.may_call("GetStatement") {
                         a.button href=(url("/statement", &wallet_query(page))) { "Statement" }
                     }
@@ -50,19 +60,28 @@ pub async fn page(page: &PageContext) -> PageResult {
                     (links::form_button(page, "PayFromHouse", "pay-bonus", "Pay a bonus", &wallet))
                     (links::form_button(page, "PayFromHouse", "pay-refund", "Refund", &wallet))
                 }
-                @if page.has_role(if is_house { Role::Operator } else { Role::Cashier }) {
+                @else { (links::form_button(page, "PayIntoPool", "pay-guarantee", "Pay a guarantee", &wallet[1..])) }
+                @if party != Party::Pool && page.has_role(if is_player { Role::Cashier } else { Role::Operator }) {
                     (links::form_button(page, "Withdraw", "withdraw", "Withdraw", &wallet))
                 }
             }
         }
+        @if is_player && page.may_call("PayToHouse") {
+            details {
+                summary { "Other payments" }
+                p.buttons {
+                    @for (method, form, title) in OTHER_PAYMENTS { (links::form_button(page, method, form, title, &wallet)) }
+                }
+            }
+        }
         (typos::render_warnings(page, &["currency"]).await)
-        @if page.may_call("ListStaffRecords") && !is_house {
+        @if page.may_call("ListStaffRecords") && is_player {
             (panel("Status", staff::render_suspension_status(page, id).await))
         }
         (panel("Wallets", Ok(wallets)))
-        @if page.may_call("ListSessions") && !is_house { (deferred::render_reports(page, sessions).await) }
+        @if page.may_call("ListSessions") && is_player { (deferred::render_reports(page, sessions).await) }
         (panel("Transfers", render_transfers(page).await))
-        @if page.may_call("ListHands") && !is_house {
+        @if page.may_call("ListHands") && is_player {
             (panel("Hands", hands::render_list(page, filter, PAGE_SIZE).await))
         }
         @if page.has_role(Role::Player) {
@@ -136,6 +155,12 @@ async fn render_transfers(context: &PageContext) -> PageResult<Markup> {
             TransferType::Rake => "Rake",
             TransferType::Bonus => "Bonus",
             TransferType::Refund => "Refund",
+            TransferType::Prize => "Prize",
+            TransferType::ReturnedEntry => "Returned entry",
+            TransferType::Entry => "Entry",
+            TransferType::Fee => "Fee",
+            TransferType::Correction => "Correction",
+            TransferType::Guarantee => "Guarantee",
             TransferType::Unspecified => "Other",
         };
         [
@@ -143,8 +168,8 @@ async fn render_transfers(context: &PageContext) -> PageResult<Markup> {
             html! { span.nowrap { (kind) } (format::actor_note(transfer.actor.as_ref())) },
             html! {
                 (names.link(context, &transfer.table_id))
-                @if !transfer.paid_player_id.is_empty() {
-                    "To " (links::player(context, &transfer.paid_player_id, &transfer.currency)) " "
+                @for (word, id) in [("To ", &transfer.paid_player_id), ("From ", &transfer.paying_player_id)] {
+                    @if !id.is_empty() { (word) (links::player(context, id, &transfer.currency)) " " }
                 }
                 (format::text(&transfer.reference))
             },

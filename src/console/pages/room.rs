@@ -13,6 +13,7 @@ use crate::console::http::PageResult;
 use crate::console::layout;
 use crate::evidence::Checkpoint;
 use crate::identity::Role;
+use crate::lists::books::split_current_books;
 use crate::pb;
 
 const CHART_DAYS: usize = 7;
@@ -141,25 +142,8 @@ fn render_currency_note(page: &PageContext) -> Markup {
 
 /// Returns the books of the page's currency, and the name and difference of each currency whose books differ.
 async fn fetch_books(page: &PageContext) -> PageResult<(pb::CurrencyBooks, Vec<(String, i64)>)> {
-    let split = |books: pb::GetBooksResponse| {
-        let pb::GetBooksResponse { deposits, withdrawals, in_wallets, at_seats, .. } = books;
-        let pb::GetBooksResponse { uncollected_rake, in_house_wallet, difference, .. } = books;
-        let first = pb::CurrencyBooks {
-            currency: String::new(),
-            deposits,
-            withdrawals,
-            in_wallets,
-            at_seats,
-            uncollected_rake,
-            in_house_wallet,
-            difference,
-        };
-        (first, books.other_currencies)
-    };
-
     let request = pb::GetBooksRequest { all_currencies: true, ..Default::default() };
-    let (default, named) = split(call!(page, reports.get_books(request))?);
-    let all = [vec![default], named].concat();
+    let all = split_current_books("", call!(page, reports.get_books(request))?);
     let differences =
         all.iter().filter(|it| it.difference != 0).map(|it| (it.currency.clone(), it.difference)).collect();
 
@@ -167,14 +151,17 @@ async fn fetch_books(page: &PageContext) -> PageResult<(pb::CurrencyBooks, Vec<(
     let shown = match all.into_iter().find(|books| books.currency == currency) {
         Some(books) => books,
         // The list of other currencies has a limit.
-        None => split(call!(page, reports.get_books(pb::GetBooksRequest { currency, all_currencies: false }))?).0,
+        None => {
+            let request = pb::GetBooksRequest { currency: currency.clone(), all_currencies: false };
+            split_current_books(&currency, call!(page, reports.get_books(request))?).remove(0)
+        }
     };
     Ok((shown, differences))
 }
 
 async fn render_books(page: &PageContext) -> PageResult<Markup> {
     let (books, differences) = fetch_books(page).await?;
-    let facts = [
+    let mut facts = vec![
         ("Deposits", books.deposits),
         ("Withdrawals", books.withdrawals),
         ("In players' wallets", books.in_wallets),
@@ -182,6 +169,8 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
         ("Rake at tables", books.uncollected_rake),
         ("In the house's wallet", books.in_house_wallet),
     ];
+    facts.extend((books.in_prize_pool != 0).then_some(("In the prize pool", books.in_prize_pool)));
+    let facts: Vec<_> = facts.into_iter().map(|(name, value)| (name, amount(value))).collect();
 
     Ok(html! {
         (render_currency_note(page))
@@ -197,7 +186,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
             @if books.deposits == 0 { p.notice { "Nothing was deposited" (page.in_currency()) " yet." } }
             @else { p.notice.good { "Every chip is accounted for." } }
         }
-        div.sums { (widgets::definition_list(&facts.map(|(name, value)| (name, amount(value))))) }
+        div.sums { (widgets::definition_list(&facts)) }
     })
 }
 

@@ -17,21 +17,11 @@ pub async fn render_warnings(page: &PageContext, names: &[&str]) -> Markup {
 
     for &name in names {
         let value = page.param(name);
-        let (request, warning) = match name {
-            _ if value.is_empty() => continue,
-            "player" | "id" | "a" | "b" => (
-                pb::ListWalletsRequest { player_id: value.clone(), all_currencies: true, ..Default::default() },
-                format!("No player with the id “{value}” has a wallet. Check the spelling, and upper and lower case."),
-            ),
-            "currency" => (
-                pb::ListWalletsRequest { currency: value.clone(), ..Default::default() },
-                format!("No wallet that you may see has the currency “{value}”. Check the spelling."),
-            ),
-            _ => continue,
-        };
-        let request = pb::ListWalletsRequest { page_size: 1, ..request };
-        if call!(page, wallets.list_wallets(request)).is_ok_and(|found| found.wallets.is_empty()) {
-            warnings.push(warning);
+        match name {
+            _ if value.is_empty() => {}
+            "player" | "id" | "a" | "b" => warnings.extend(check_player(page, value).await),
+            "currency" => warnings.extend(check_currency(page, value).await),
+            _ => {}
         }
     }
 
@@ -39,6 +29,21 @@ pub async fn render_warnings(page: &PageContext, names: &[&str]) -> Markup {
         warnings.extend(check_period(page).await);
     }
     html! { @for warning in warnings { p.notice.warn { (format::text(&warning)) } } }
+}
+
+async fn check_player(page: &PageContext, id: String) -> Option<String> {
+    let warning = format!("No player with the id “{id}” has a wallet. Check the spelling, and upper and lower case.");
+    let request = pb::ListWalletsRequest { player_id: id, all_currencies: true, page_size: 1, ..Default::default() };
+    call!(page, wallets.list_wallets(request)).ok()?.wallets.is_empty().then_some(warning)
+}
+
+async fn check_currency(page: &PageContext, currency: String) -> Option<String> {
+    if page.currencies.names.contains(&currency) {
+        return None;
+    }
+    let warning = format!("No wallet that you may see has the currency “{currency}”. Check the spelling.");
+    let request = pb::ListCurrenciesRequest { currency, include_tournaments: true, ..Default::default() };
+    call!(page, wallets.list_currencies(request)).ok()?.currencies.is_empty().then_some(warning)
 }
 
 async fn check_period(page: &PageContext) -> Option<String> {

@@ -9,6 +9,7 @@ mod cases;
 mod clock_copy;
 mod commit;
 mod context;
+mod currencies;
 mod cut;
 mod decide;
 mod decks;

@@ -67,7 +67,7 @@ impl Dealer {
         let slot = self.state.cache.slot(id);
         let _guard = lock_with_timeout(&slot.writer).await?;
 
-        let outcome = match checked {
+        let outcome = match checked.and_then(|()| self.check_currency_of_table(&settings)) {
             Ok(()) => self.commit_new_table(id, settings, hash, context).await,
             Err(fields) => Err(DealerError::Invalid(fields)),
         };

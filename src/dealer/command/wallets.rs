@@ -1,4 +1,4 @@
-//! Deposits, withdrawals and payments from the house, and the locks that serialise the commands to a wallet. The
+//! Deposits, withdrawals and internal payments, and the locks that serialise the commands to a wallet. The
 //! database computes every balance, and rejects overdrafts.
 
 use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
@@ -47,8 +47,8 @@ impl Dealer {
         Ok(self.pay(&Transfer::for_wallet(&wallet, chips, TransferKind::Withdrawal), None, context).await?.wallet)
     }
 
-    /// Executes a payment, unless the wallet's `seq` differs from `expected_seq`. For a payment from the house, pass
-    /// the player's side.
+    /// Executes a payment, unless the wallet's `seq` differs from `expected_seq`. For an internal payment, pass
+    /// the requested side.
     ///
     /// With `expected_seq`, every attempt of a payment is decided on the same state of the wallet. So a delayed attempt
     /// can never book a payment that another attempt rejected because of that state.
@@ -63,9 +63,17 @@ impl Dealer {
         let hash = payment_hash(transfer);
         telemetry::describe_call(|call| call.expected_seq = expected_seq.map(|seq| seq.0));
         let _permit = state.permits.try_acquire_command()?;
-        // Payments from the house contend for its wallet. They take only that lock, because two could deadlock.
-        let house_key = transfer.other_side().map(|side| side.wallet());
-        let _guard = self.wallet_locks.lock(house_key.as_ref().unwrap_or(wallet_key)).await?;
+        // Internal payments contend for the wallet of the house or the pool. They take only that lock, because two
+        // could deadlock.
+        let other_key = transfer.other_side().map(|side| side.wallet());
+        let _guard = self.wallet_locks.lock(other_key.as_ref().unwrap_or(wallet_key)).await?;
+
+        let is_deposit = transfer.kind == TransferKind::Deposit;
+        if is_deposit && let Some(refusal) = self.refuse_deposit_in(&transfer.currency, context).await? {
+            let (epoch, _) = state.store.wallet(wallet_key).await?;
+            let original = find_original_payment(state, wallet_key, epoch, context, hash).await?;
+            return original.ok_or(DealerError::Invalid(refusal));
+        }
 
         for _ in 0..MAX_ATTEMPTS {
             let (epoch, wallet) = state.store.wallet(wallet_key).await?;
@@ -78,10 +86,10 @@ impl Dealer {
                     if let Some(original) = find_original_payment(state, wallet_key, epoch, context, hash).await? {
                         return Ok(original);
                     }
-                    // This fails if the house has used the ID for another request. If it finds this one, then another
-                    // dealer has booked it since the search above.
-                    if let Some(house_key) = &house_key
-                        && find_original_payment(state, house_key, epoch, context, hash).await?.is_some()
+                    // This fails if the other wallet has the ID from another request. If it finds this one, then
+                    // another dealer has booked it since the search above.
+                    if let Some(other_key) = &other_key
+                        && find_original_payment(state, other_key, epoch, context, hash).await?.is_some()
                     {
                         continue;
                     }
@@ -189,14 +197,14 @@ async fn prepare_payment(
     let origin = context.build_origin(payment_hash(transfer), state.now());
     let new_transfer = prepare_transfer(state, transfer.clone(), wallet, context, origin.clone()).await?;
     let tip = new_transfer.record.tip();
-    let Some(house_side) = transfer.other_side() else {
+    let Some(other_side) = transfer.other_side() else {
         return Ok(Some((tip, Commit::Transfer(Box::new(new_transfer)))));
     };
 
     // If the epoch has changed since the first read, the commit fails.
-    let (_, house) = state.store.wallet(&house_side.wallet()).await?;
-    let house_side = prepare_transfer(state, house_side, &house, context, origin).await?;
-    Ok(Some((tip, Commit::HousePayment(Box::new([house_side, new_transfer])))))
+    let (_, other) = state.store.wallet(&other_side.wallet()).await?;
+    let other_side = prepare_transfer(state, other_side, &other, context, origin).await?;
+    Ok(Some((tip, Commit::InternalPayment(Box::new([other_side, new_transfer])))))
 }
 
 /// The maximum number of commands that may hold or wait for one wallet lock. Several wallets share each lock.

@@ -9,6 +9,7 @@ mod takeover;
 mod tasks;
 mod tournaments;
 
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,9 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::Dealer;
-use crate::telemetry::{Gauges, LogGauges, has_metrics, set_gauges, set_log_source};
+use crate::engine::Currency;
+use crate::store::StoreError;
+use crate::telemetry::{Gauges, LogGauges, has_metrics, set_cash_in_play, set_gauges, set_log_source};
 use crate::tlog::Status;
 use crate::tlog::hold::{Guard, Hold};
 
@@ -135,6 +138,7 @@ async fn update_gauges(dealer: Arc<Dealer>) {
     while has_metrics() {
         // Database errors are ignored here, because they are logged elsewhere.
         let in_play = dealer.store().in_play().await.ok();
+        set_cash_in_play(read_cash_in_play(&dealer).await.ok().as_deref(), Currency::DEFAULT_LABEL);
         let cache = dealer.cache_size();
         set_gauges(Gauges {
             in_play: in_play.map(|in_play| (in_play.hands, in_play.chips)),
@@ -144,4 +148,18 @@ async fn update_gauges(dealer: Arc<Dealer>) {
         });
         sleep(GAUGE_INTERVAL).await;
     }
+}
+
+/// Returns the label and the chips in play of each cash currency that has an open hand or is declared. The declared ones
+/// come first, because the number of labels is limited.
+async fn read_cash_in_play(dealer: &Dealer) -> Result<Vec<(String, u64)>, StoreError> {
+    let store = dealer.store().parts().currencies;
+    let in_play = BTreeMap::from_iter(store.chips_in_play().await?);
+    let wanted = in_play.keys().filter_map(|name| Currency::new(name)).chain(dealer.catalogue.declared().clone());
+
+    let mut cash = dealer.catalogue.list(store, wanted.collect()).await?;
+    cash.retain(|found| !found.is_tournament);
+    cash.sort_by_key(|found| !found.is_declared);
+    let names = cash.iter().map(|found| found.currency.as_str());
+    Ok(names.map(|name| (Currency::label(name).to_owned(), in_play.get(name).copied().unwrap_or_default())).collect())
 }

@@ -2,6 +2,7 @@
 
 mod attribution;
 mod books;
+mod currencies;
 mod deck_keys;
 mod export;
 mod feed;

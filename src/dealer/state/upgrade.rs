@@ -10,7 +10,7 @@ use crate::store::StoreError;
 
 /// For each record format, starting with format 1, the first schema whose dealers can read it. An entry is 0 if all
 /// dealers that may share the database can read the format, so that its records need no query of the store.
-const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] = [0, 0, 0, 0, 0, 0];
+const SCHEMA_OF_FORMAT: [i64; FORMAT as usize] = [0, 0, 0, 0, 0, 0, 28];
 
 #[derive(Debug, Default)]
 pub(super) struct Upgrade {

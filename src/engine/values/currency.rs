@@ -14,6 +14,15 @@ impl Currency {
     pub const MAX_BYTES: usize = 40;
     /// A description of valid names, for use in error messages.
     pub const EXPECTED: &str = "1 to 40 characters from a-z, 0-9, \"-\" and \"_\", or nothing for the default currency";
+    /// The label of the default currency. It is not a valid name, so it cannot clash with another currency.
+    pub(crate) const DEFAULT_LABEL: &str = "(default)";
+    /// The currency of the trial hand in `docs/operate/production.md`, which stays in every room.
+    pub(crate) const TRIAL: &str = "trial";
+
+    /// Returns a currency's name, or the label of the default currency.
+    pub(crate) const fn label(name: &str) -> &str {
+        if name.is_empty() { Self::DEFAULT_LABEL } else { name }
+    }
 
     /// Parses a currency name, or returns `None` if it is invalid. An empty string means the default currency.
     pub fn new(text: &str) -> Option<Currency> {

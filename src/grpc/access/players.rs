@@ -181,6 +181,7 @@ fields! {
     GetTableRequest { as_player: [as_player] }
     GetWalletRequest { player: [player_id] }
     ListBalancesRequest {}
+    ListCurrenciesRequest { only_player: [player_id] }
     ListDeckKeysRequest {}
     ListDeckOpeningsRequest {}
     ListHandsRequest { only_player: [filter.get_or_insert_default().player_id] }
@@ -197,6 +198,9 @@ fields! {
     OpenDeckRequest {}
     PauseTournamentRequest {}
     PayFromHouseRequest { player: [player_id] }
+    PayFromPoolRequest { player: [player_id] }
+    PayIntoPoolRequest { player: [player_id] }
+    PayToHouseRequest { player: [player_id] }
     PledgeCutRequest { player: [player_id] }
     RebuildReportsRequest {}
     ReconcileRequest {}

@@ -52,6 +52,7 @@ pub fn build_response(query: &BalancesQuery, report: &BalancesReport) -> pb::Lis
         next_page_token,
         total: Some(build_row(report, "", &report.total)),
         coverage: Some(coverage_to_proto(report.coverage)),
+        in_prize_pool: saturating_i64(report.total.in_prize_pool),
     }
 }
 
@@ -63,7 +64,7 @@ fn build_row(report: &BalancesReport, player: &str, chips: &Balances) -> pb::Pla
         time: Some(timestamp(report.at)),
         in_wallet: saturating_i64(chips.in_wallets),
         at_seats: saturating_i64(chips.at_seats),
-        total: saturating_i64(chips.total()),
+        total: saturating_i64(chips.in_wallets + chips.at_seats),
         provisional: finality.is_provisional(report.coverage),
         standby_behind: finality == Finality::StandbyBehind,
     }

@@ -9,7 +9,7 @@ use super::reports::{coverage_to_proto, encode_page_token};
 use super::tables::timestamp;
 use crate::dealer::ReportQuery;
 use crate::engine::{Currencies, Currency, PlayerId};
-use crate::ledger::HOUSE;
+use crate::ledger::{Party, Purpose};
 use crate::pb;
 use crate::reports::{Balances, BooksRow, Coverage, Finality, PeriodBooks};
 use crate::store::reports::{Books, saturating_i64};
@@ -19,8 +19,11 @@ use crate::store::reports::{Books, saturating_i64};
 const MAX_OTHER_CURRENCIES: usize = 10_000;
 
 pub fn parse_statement_player(id: &str) -> Result<PlayerId, BadRequest> {
-    if id == HOUSE {
-        return Err(invalid_field("player_id", "the ID of a player. The books show the chips of the house"));
+    if Party::of(id) != Party::Player {
+        return Err(invalid_field(
+            "player_id",
+            "the ID of a player. The books show the chips of the house and of the prize pool",
+        ));
     }
     parse_player_id("player_id", id)
 }
@@ -45,6 +48,7 @@ pub fn books_response(currencies: &Currencies, mut books: BTreeMap<String, Books
         at_seats: first.at_seats,
         uncollected_rake: first.uncollected_rake,
         in_house_wallet: first.in_house_wallet,
+        in_prize_pool: first.in_prize_pool,
         difference: first.difference,
         other_currencies: others,
         currency_count: currency_count.try_into().unwrap_or(i64::MAX),
@@ -60,6 +64,7 @@ fn currency_books(currency: &str, books: &Books) -> pb::CurrencyBooks {
         at_seats: saturating_i64(books.at_seats),
         uncollected_rake: saturating_i64(books.uncollected_rake),
         in_house_wallet: saturating_i64(books.in_house_wallet),
+        in_prize_pool: saturating_i64(books.in_prize_pool),
         difference: saturating_i64(books.difference()),
     }
 }
@@ -95,6 +100,7 @@ pub fn statement_response(
 
 pub(crate) fn books_row(currency: &Currency, row: &BooksRow, counted: Coverage) -> pb::BooksRow {
     let [start_time, end_time] = row.period.bounds().map(|time| time.map(timestamp));
+    let paid = |purpose| saturating_i64(row.movements.payments(purpose));
     pb::BooksRow {
         day: row.day.map_or_default(|day| day.to_string()),
         start_time,
@@ -102,8 +108,14 @@ pub(crate) fn books_row(currency: &Currency, row: &BooksRow, counted: Coverage) 
         opening: Some(balances_to_proto(&row.opening)),
         deposits: saturating_i64(row.movements.deposits),
         withdrawals: saturating_i64(row.movements.withdrawals),
-        bonuses: saturating_i64(row.movements.bonuses),
-        refunds: saturating_i64(row.movements.refunds),
+        bonuses: paid(Purpose::Bonus),
+        refunds: paid(Purpose::Refund),
+        entries: paid(Purpose::Entry),
+        returned_entries: paid(Purpose::ReturnedEntry),
+        prizes: paid(Purpose::Prize),
+        fees: paid(Purpose::Fee),
+        corrections: paid(Purpose::Correction),
+        guarantees: paid(Purpose::Guarantee),
         rake: saturating_i64(row.movements.rake),
         closing: Some(balances_to_proto(&row.closing())),
         currency: currency.to_string(),
@@ -123,6 +135,11 @@ fn statement_row(query: &ReportQuery, player: &PlayerId, row: &BooksRow, counted
         withdrawals: books.withdrawals,
         bonuses: books.bonuses,
         refunds: books.refunds,
+        entries: books.entries,
+        returned_entries: books.returned_entries,
+        prizes: books.prizes,
+        fees: books.fees,
+        corrections: books.corrections,
         result: saturating_i64(row.movements.result),
         closing: books.closing,
         currency: books.currency,
@@ -138,6 +155,7 @@ fn balances_to_proto(balances: &Balances) -> pb::ChipBalances {
         at_seats: saturating_i64(balances.at_seats),
         uncollected_rake: saturating_i64(balances.uncollected_rake),
         in_house_wallet: saturating_i64(balances.in_house_wallet),
+        in_prize_pool: saturating_i64(balances.in_prize_pool),
         total: saturating_i64(balances.total()),
     }
 }

@@ -10,7 +10,7 @@ use super::fields::{BadRequest, invalid_field};
 use crate::dealer::RequestId;
 use crate::engine::{Action, CardKey, Chips, Currency, Cut, PlayerId, PlayerName, Pledge, Seat, Viewer};
 use crate::fairness::check_card_key;
-use crate::ledger::{HOUSE, HandId, TableId};
+use crate::ledger::{HOUSE, HandId, PRIZE_POOL, TableId};
 use crate::pb::{ActionType, Coded};
 use crate::telemetry;
 
@@ -58,6 +58,11 @@ pub fn parse_player_id(field: &str, text: &str) -> Result<PlayerId, BadRequest> 
         telemetry::describe_call(|call| _ = call.player.get_or_insert_with(|| text.to_owned()));
     }
     Ok(player)
+}
+
+/// Parses the `player_id` of a request that only reads wallets, and so may name the prize pool.
+pub fn parse_owner_id(text: &str) -> Result<PlayerId, BadRequest> {
+    PlayerId::new_owner(text).filter(|_| text == PRIZE_POOL).map_or_else(|| parse_player_id("player_id", text), Ok)
 }
 
 /// Parses a currency. An empty string means the default currency.

@@ -6,6 +6,7 @@ pub(crate) mod audit_coverage;
 pub(super) mod balances;
 pub(super) mod books;
 mod clock;
+pub(super) mod currencies;
 mod event;
 mod export;
 mod feed;
@@ -65,10 +66,11 @@ pub(super) use script::parse_script;
 pub(super) use server::{deck_keys_response, decode_key_token, server_info};
 pub(super) use settings::{parse_settings, settings_for_request_hash};
 pub(super) use table_changes::{decode_change_token, table_changes_response};
+pub(crate) use tables::payment_type;
 pub(super) use tables::{parse_departure, table_summary, table_to_proto, transfer_to_proto, wallet_to_proto};
 pub(super) use update::{parse_update, to_snake_case};
 pub(super) use wallets::{
-    TransferPageQuery, decode_wallet_token, encode_transfer_cursor, encode_wallet_token, parse_deposit,
-    parse_house_payment, parse_payment_page, parse_transfer_page, parse_wallet_filter, parse_wallet_key,
-    parse_wallet_seq, parse_withdrawal,
+    InternalPayment, TransferPageQuery, decode_wallet_token, encode_transfer_cursor, encode_wallet_token,
+    parse_deposit, parse_internal_payment, parse_payment_page, parse_transfer_page, parse_wallet_filter,
+    parse_wallet_key, parse_wallet_seq, parse_withdrawal,
 };

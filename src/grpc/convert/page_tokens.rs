@@ -94,6 +94,7 @@ lists! {
     GetRakeReportRequest => GetRakeReportResponse [start_time] [end_time],
     GetStatementRequest => GetStatementResponse [start_time] [end_time],
     ListBalancesRequest => ListBalancesResponse,
+    ListCurrenciesRequest => ListCurrenciesResponse,
     ListDeckKeysRequest => ListDeckKeysResponse,
     ListDeckOpeningsRequest => ListDeckOpeningsResponse,
     ListHandsRequest => ListHandsResponse

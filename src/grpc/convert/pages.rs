@@ -1,7 +1,7 @@
 //! Parses the filters, page sizes and page tokens of list requests. A page token encodes where the next page starts.
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_chips, parse_currency, parse_player_id, parse_table_id, parse_uuid};
+use super::ids::{parse_chips, parse_currency, parse_owner_id, parse_player_id, parse_table_id, parse_uuid};
 use crate::dealer::LobbyCursor;
 use crate::engine::{Currencies, Micros};
 use crate::ledger::{Seq, TableId, WalletKey};
@@ -68,7 +68,7 @@ fn parse_table_ids(ids: &[String]) -> Result<Vec<TableId>, BadRequest> {
 pub fn parse_transfer_query(request: &pb::ListTransfersRequest) -> Result<TransferQuery, BadRequest> {
     let time = |field, time: Option<&prost_types::Timestamp>| time.map(|time| parse_timestamp(field, time)).transpose();
     let (player, table, from, until) = (
-        parse_optional(&request.player_id, |text| parse_player_id("player_id", text)),
+        parse_optional(&request.player_id, parse_owner_id),
         parse_optional(&request.table_id, parse_table_id),
         time("start_time", request.start_time.as_ref()),
         time("end_time", request.end_time.as_ref()),

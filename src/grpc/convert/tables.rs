@@ -135,6 +135,9 @@ pub fn transfer_to_proto(stored: &StoredTransfer) -> Result<pb::Transfer, Dealer
 
 pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Micros) -> pb::Transfer {
     let kind = record.transfer.kind;
+    let other_player = record.transfer.other_player.as_ref().map_or_default(ToString::to_string);
+    let (paying_player_id, paid_player_id) =
+        if kind.is_gain() { (other_player, String::new()) } else { (String::new(), other_player) };
     pb::Transfer {
         player_id: record.transfer.player.to_string(),
         seq: saturating_i32(seq.0),
@@ -149,7 +152,8 @@ pub(super) fn transfer_from_record(record: WalletRecord, seq: Seq, stored_at: Mi
         request_id: record.origin.request_id,
         currency: record.transfer.currency.to_string(),
         reference: record.transfer.reference.as_deref().unwrap_or_default().to_owned(),
-        paid_player_id: record.transfer.payee.map_or_default(|player| player.to_string()),
+        paid_player_id,
+        paying_player_id,
         actor: None,
     }
 }
@@ -161,9 +165,19 @@ const fn transfer_type(kind: &TransferKind) -> pb::TransferType {
         TransferKind::BuyIn { .. } => pb::TransferType::BuyIn,
         TransferKind::CashOut { .. } => pb::TransferType::CashOut,
         TransferKind::Rake { .. } => pb::TransferType::Rake,
-        TransferKind::FromHouse(purpose) | TransferKind::ToPlayer(purpose) => match purpose {
-            Purpose::Bonus => pb::TransferType::Bonus,
-            Purpose::Refund => pb::TransferType::Refund,
-        },
+        TransferKind::Received(purpose) | TransferKind::Paid(purpose) => payment_type(*purpose),
+    }
+}
+
+pub(crate) const fn payment_type(purpose: Purpose) -> pb::TransferType {
+    match purpose {
+        Purpose::Bonus => pb::TransferType::Bonus,
+        Purpose::Refund => pb::TransferType::Refund,
+        Purpose::Prize => pb::TransferType::Prize,
+        Purpose::ReturnedEntry => pb::TransferType::ReturnedEntry,
+        Purpose::Entry => pb::TransferType::Entry,
+        Purpose::Fee => pb::TransferType::Fee,
+        Purpose::Correction => pb::TransferType::Correction,
+        Purpose::Guarantee => pb::TransferType::Guarantee,
     }
 }

@@ -3,14 +3,15 @@
 use std::ops::Bound;
 
 use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_chips, parse_currency, parse_player_id, parse_request_id, parse_text};
+use super::ids::{parse_chips, parse_currency, parse_owner_id, parse_player_id, parse_request_id, parse_text};
 use super::pages::{
     decode_transfer_token, encode_token, parse_currencies, parse_optional, parse_timestamp, parse_transfer_query,
 };
 use super::reports::parse_period;
+use super::tables::payment_type;
 use crate::dealer::RequestId;
 use crate::engine::{Currencies, Currency, Micros};
-use crate::ledger::{HOUSE, Purpose, Seq, Transfer, TransferKind, WalletKey};
+use crate::ledger::{HOUSE, PRIZE_POOL, Purpose, Seq, Transfer, TransferKind, WalletKey};
 use crate::pb;
 use crate::store::{PaymentQuery, PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope, WalletFilter};
 
@@ -25,21 +26,36 @@ pub fn parse_withdrawal(request: &pb::WithdrawRequest) -> Result<Transfer, BadRe
     parse_payment(TransferKind::Withdrawal, &request.player_id, request.amount, &request.currency, &request.reference)
 }
 
-/// Returns the player's side of the payment.
-pub fn parse_house_payment(request: &pb::PayFromHouseRequest) -> Result<Transfer, BadRequest> {
-    let purpose = match request.r#type() {
-        pb::TransferType::Bonus => Ok(Purpose::Bonus),
-        pb::TransferType::Refund => Ok(Purpose::Refund),
-        _ => Err(invalid_field("type", "TRANSFER_TYPE_BONUS or TRANSFER_TYPE_REFUND")),
+/// The fields that the requests of all internal payments have.
+pub struct InternalPayment<'a> {
+    pub player_id: &'a str,
+    pub amount: i64,
+    pub kind: pb::TransferType,
+    pub currency: &'a str,
+    pub reference: &'a str,
+}
+
+/// Returns the requested side of a payment. `allowed` has the purposes of its method.
+pub fn parse_internal_payment(request: &InternalPayment<'_>, allowed: [Purpose; 2]) -> Result<Transfer, BadRequest> {
+    let &InternalPayment { player_id, amount, kind, currency, reference } = request;
+    let purpose = allowed.into_iter().find(|purpose| payment_type(*purpose) == kind);
+    let names = allowed.map(|purpose| payment_type(purpose).as_str_name());
+
+    let wrong_owner = match (purpose, player_id == HOUSE) {
+        (Some(Purpose::Guarantee), false) => Some("\"house\", which pays every guarantee"),
+        (Some(Purpose::Bonus | Purpose::Refund), true) => {
+            Some("the ID of a player. To add chips to the house's wallet, use Deposit")
+        }
+        (Some(purpose), true) if purpose != Purpose::Guarantee => Some("the ID of a player, not of the house"),
+        _ => None,
     };
-    let pb::PayFromHouseRequest { player_id, amount, currency, reference, .. } = request;
-    let transfer = match player_id.as_str() {
-        HOUSE => Err(invalid_field("player_id", "the ID of a player. To add chips to the house's wallet, use Deposit")),
-        _ => parse_payment(TransferKind::Deposit, player_id, *amount, currency, reference),
+    let transfer = match wrong_owner {
+        Some(expected) => Err(invalid_field("player_id", expected)),
+        None => parse_payment(TransferKind::Deposit, player_id, amount, currency, reference),
     };
 
-    let (transfer, purpose) = (transfer, purpose).all()?;
-    Ok(Transfer { kind: TransferKind::FromHouse(purpose), ..transfer })
+    let (transfer, purpose) = (transfer, purpose.ok_or_else(|| invalid_field("type", names.join(" or ")))).all()?;
+    Ok(Transfer { kind: TransferKind::requested_side(purpose), ..transfer })
 }
 
 fn parse_payment(
@@ -49,6 +65,12 @@ fn parse_payment(
     name: &str,
     reference: &str,
 ) -> Result<Transfer, BadRequest> {
+    if player == PRIZE_POOL {
+        return Err(invalid_field(
+            "player_id",
+            "the ID of a player. The pool changes only by PayIntoPool and PayFromPool",
+        ));
+    }
     let (player, chips, currency, reference) = (
         parse_player_id("player_id", player),
         parse_chips("amount", amount, 1),
@@ -56,10 +78,10 @@ fn parse_payment(
         parse_optional(reference, |reference| parse_text("reference", reference, REFERENCE_MAX)),
     )
         .all()?;
-    Ok(Transfer { player, chips, kind, currency, reference, payee: None })
+    Ok(Transfer { player, chips, kind, currency, reference, other_player: None })
 }
 
-/// Parses the optional `expected_seq` of a deposit or withdrawal.
+/// Parses the optional `expected_seq` of a payment.
 pub fn parse_wallet_seq(seq: Option<i32>) -> Result<Option<Seq>, BadRequest> {
     let seq = seq.map(|seq| u64::try_from(seq).map(Seq)).transpose();
     seq.map_err(|_| invalid_field("expected_seq", "the seq of the wallet, which is 0 for a new wallet, or no value"))
@@ -67,12 +89,12 @@ pub fn parse_wallet_seq(seq: Option<i32>) -> Result<Option<Seq>, BadRequest> {
 
 pub fn parse_wallet_key(request: &pb::GetWalletRequest) -> Result<WalletKey, BadRequest> {
     let (player, currency) =
-        (parse_player_id("player_id", &request.player_id), parse_currency("currency", &request.currency)).all()?;
+        (parse_owner_id(&request.player_id), parse_currency("currency", &request.currency)).all()?;
     Ok(WalletKey::new(&player, &currency))
 }
 
 pub fn parse_wallet_filter(request: &pb::ListWalletsRequest) -> Result<WalletFilter, BadRequest> {
-    let owner = parse_optional(&request.player_id, |text| parse_player_id("player_id", text));
+    let owner = parse_optional(&request.player_id, parse_owner_id);
     Ok(match (owner, parse_currencies("", &request.currency, request.all_currencies)).all()? {
         (Some(owner), Currencies::One(currency)) => WalletFilter::Key(WalletKey::new(&owner, &currency)),
         (Some(owner), Currencies::All) => WalletFilter::Owner(owner),
@@ -126,7 +148,7 @@ fn parse_payment_lookup(request: &pb::ListTransfersRequest) -> Result<TransferPa
     };
 
     let (player, currency, id, from, until, ..) = (
-        parse_player_id("player_id", &request.player_id),
+        parse_owner_id(&request.player_id),
         parse_currency("currency", &request.currency),
         parse_request_id(&request.request_id),
         bound("start_time", request.start_time, Bound::Included),

@@ -10,11 +10,11 @@ use super::lists::{authorise_list, convert_in_chunks};
 use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletResponse, run_to_completion};
 use crate::engine::{Currency, PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
-use crate::grpc::convert::{self, TransferPageQuery, ValidateAll};
+use crate::grpc::convert::{self, InternalPayment, TransferPageQuery, ValidateAll};
 use crate::grpc::status::access::role_missing;
 use crate::grpc::status::{DOMAIN, wallet_changed};
 use crate::identity::Role;
-use crate::ledger::{HOUSE, Seq, Transfer, WalletKey};
+use crate::ledger::{HOUSE, Purpose, Seq, Transfer, WalletKey};
 use crate::pb;
 use crate::pb::wallet_service_server::WalletService;
 use crate::record::WalletRecord;
@@ -152,6 +152,16 @@ impl WalletApi {
     }
 }
 
+/// Parses the request of an internal payment, whose `type` must be one of two purposes.
+macro_rules! parse_internal_payment {
+    ($request:ident, $one:ident, $other:ident) => {{
+        let (player_id, currency, reference) = (&$request.player_id, &$request.currency, &$request.reference);
+        let fields =
+            InternalPayment { player_id, amount: $request.amount, kind: $request.r#type(), currency, reference };
+        convert::parse_internal_payment(&fields, [Purpose::$one, Purpose::$other])
+    }};
+}
+
 #[tonic::async_trait]
 impl WalletService for WalletApi {
     async fn deposit(&self, request: Request<pb::DepositRequest>) -> Result<Response<pb::DepositResponse>, Status> {
@@ -175,11 +185,47 @@ impl WalletService for WalletApi {
         request: Request<pb::PayFromHouseRequest>,
     ) -> Result<Response<pb::PayFromHouseResponse>, Status> {
         let (requester, request) = access::authorise(request)?;
-        let (context, transfer) =
-            (requester.build_request_context(&request.request_id), convert::parse_house_payment(&request)).all()?;
-        let BookedPayment { wallet, transfer, booked_by_another_caller } =
-            self.run_payment((context, transfer, None)).await?;
+        let context = requester.build_request_context(&request.request_id);
+        let transfer = parse_internal_payment!(request, Bonus, Refund);
+        let payment = (context, transfer, convert::parse_wallet_seq(None));
+        let BookedPayment { wallet, transfer, booked_by_another_caller } = self.run_payment(payment.all()?).await?;
         Ok(Response::new(pb::PayFromHouseResponse { wallet, transfer, booked_by_another_caller }))
+    }
+
+    async fn pay_to_house(
+        &self,
+        request: Request<pb::PayToHouseRequest>,
+    ) -> Result<Response<pb::PayToHouseResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let context = requester.build_request_context(&request.request_id);
+        let transfer = parse_internal_payment!(request, Fee, Correction);
+        let payment = (context, transfer, convert::parse_wallet_seq(request.expected_seq));
+        let BookedPayment { wallet, transfer, booked_by_another_caller } = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::PayToHouseResponse { wallet, transfer, booked_by_another_caller }))
+    }
+
+    async fn pay_into_pool(
+        &self,
+        request: Request<pb::PayIntoPoolRequest>,
+    ) -> Result<Response<pb::PayIntoPoolResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let context = requester.build_request_context(&request.request_id);
+        let transfer = parse_internal_payment!(request, Entry, Guarantee);
+        let payment = (context, transfer, convert::parse_wallet_seq(request.expected_seq));
+        let BookedPayment { wallet, transfer, booked_by_another_caller } = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::PayIntoPoolResponse { wallet, transfer, booked_by_another_caller }))
+    }
+
+    async fn pay_from_pool(
+        &self,
+        request: Request<pb::PayFromPoolRequest>,
+    ) -> Result<Response<pb::PayFromPoolResponse>, Status> {
+        let (requester, request) = access::authorise(request)?;
+        let context = requester.build_request_context(&request.request_id);
+        let transfer = parse_internal_payment!(request, Prize, ReturnedEntry);
+        let payment = (context, transfer, convert::parse_wallet_seq(None));
+        let BookedPayment { wallet, transfer, booked_by_another_caller } = self.run_payment(payment.all()?).await?;
+        Ok(Response::new(pb::PayFromPoolResponse { wallet, transfer, booked_by_another_caller }))
     }
 
     async fn get_wallet(
@@ -206,6 +252,16 @@ impl WalletService for WalletApi {
         let wallets = convert_in_chunks(&wallets, convert::wallet_to_proto).await;
         let next_page_token = tokens.issue(next.as_ref().map_or_default(convert::encode_wallet_token));
         Ok(Response::new(pb::ListWalletsResponse { wallets, next_page_token }))
+    }
+
+    async fn list_currencies(
+        &self,
+        request: Request<pb::ListCurrenciesRequest>,
+    ) -> Result<Response<pb::ListCurrenciesResponse>, Status> {
+        let (_, request, tokens) = authorise_list(request)?;
+        let query = convert::currencies::parse_query(&request)?;
+        let found = self.0.currencies(query.owner.as_ref(), query.only.as_ref()).await?;
+        Ok(tokens.issue_in(Response::new(convert::currencies::build_response(&query, &found))))
     }
 
     async fn list_transfers(

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use super::line::Line;
+use super::line::{Call, Line};
 
 #[derive(Debug, thiserror::Error)]
 #[error(
@@ -13,7 +13,7 @@ use super::line::Line;
 pub(super) struct ContradictoryOrder;
 
 /// Sorts lines by time, but keeps the order within each stream even if the database's clock was set back. A stream is a
-/// list of indexes into `lines`. A seizure or a payment from the house is in two streams, and gets a position that
+/// list of indexes into `lines`. A seizure or an internal payment is in two streams, and gets a position that
 /// suits both.
 pub(super) fn merge_streams(lines: &[Line], streams: &[Vec<usize>]) -> Result<Vec<Line>, ContradictoryOrder> {
     let mut successors = vec![Vec::new(); lines.len()];
@@ -25,8 +25,8 @@ pub(super) fn merge_streams(lines: &[Line], streams: &[Vec<usize>]) -> Result<Ve
         }
     }
 
-    // SQLite's times are in whole milliseconds. A withdrawal with the time of a block must have come before it.
-    let rank = |index: usize| Reverse((lines[index].time, lines[index].block_withdrawals, index));
+    // SQLite's times are in whole milliseconds. A payment with the time of a suspension may have needed to precede it.
+    let rank = |index: usize| Reverse((lines[index].time, lines[index].call == Call::SuspendPlayer, index));
     let mut ready: BinaryHeap<_> = (0..lines.len()).filter(|&index| waits_for[index] == 0).map(rank).collect();
     let mut merged = Vec::with_capacity(lines.len());
     while let Some(Reverse((.., oldest))) = ready.pop() {

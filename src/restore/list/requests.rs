@@ -1,4 +1,4 @@
-//! Turns lost staff records and payments into lines. A seizure has one of each, and a payment from the house
+//! Turns lost staff records and payments into lines. A seizure has one of each, and an internal payment
 //! is in two wallets. Their records are joined into a single line.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::line::{Call, Line};
 use super::order::{ContradictoryOrder, merge_streams};
 use super::{quote, split_wallet_key};
-use crate::ledger::Purpose;
-use crate::pb::TransferType;
+use crate::grpc::payment_type;
+use crate::ledger::{Party, TransferKind};
 use crate::record::{SEIZURE_REFERENCE, WalletRecord, payment_hash};
 use crate::restore::LOST_HANDS_WARNING;
 use crate::store::loss::Payment;
@@ -27,9 +27,9 @@ pub(super) fn build_lines(
     let seizures = lines.iter().enumerate().filter(|(_, line)| line.call == Call::SeizeChips);
     let mut unmatched: BTreeMap<_, _> = seizures.map(|(index, line)| (seizure_key(line), index)).collect();
     payments.sort_by(|one, other| (&one.wallet, one.seq).cmp(&(&other.wallet, other.seq)));
-    let from_house = add_house_payments(&payments, &mut lines);
+    let internal = add_internal_payments(&payments, &mut lines);
     for wallet in payments.chunk_by(|one, other| one.wallet == other.wallet) {
-        let line_of = |payment: &Payment| match from_house.get(&(payment.wallet.clone(), payment.request_id.clone())) {
+        let line_of = |payment: &Payment| match internal.get(&(payment.wallet.clone(), payment.request_id.clone())) {
             Some(&index) => index,
             None => add_payment(payment, &mut lines, &mut unmatched, notes),
         };
@@ -101,9 +101,9 @@ fn describe_lost_stop(staff: &[StaffRecord]) -> Option<String> {
     })
 }
 
-/// Adds a line for each payment from the house. Either side has all that the line needs, so one may be damaged. Returns
+/// Adds a line for each internal payment. Either side has all that the line needs, so one may be damaged. Returns
 /// the index of the line by the wallet and the request ID of each side.
-fn add_house_payments(payments: &[Payment], lines: &mut Vec<Line>) -> BTreeMap<(String, String), usize> {
+fn add_internal_payments(payments: &[Payment], lines: &mut Vec<Line>) -> BTreeMap<(String, String), usize> {
     let mut indexes = BTreeMap::new();
     for payment in payments {
         let record = WalletRecord::decode(&payment.bytes).ok().filter(|record| matches_row(record, payment));
@@ -113,12 +113,19 @@ fn add_house_payments(payments: &[Payment], lines: &mut Vec<Line>) -> BTreeMap<(
             continue;
         }
 
-        let is_bonus = other_side.kind.purpose() == Some(Purpose::Bonus);
+        let Some(purpose) = other_side.kind.purpose() else { continue };
+        let is_requested = other_side.kind == TransferKind::requested_side(purpose);
+        let call = match purpose.parties() {
+            (_, Party::Pool) => Call::PayIntoPool,
+            (_, Party::House) => Call::PayToHouse,
+            (Party::Pool, _) => Call::PayFromPool,
+            _ => Call::PayFromHouse,
+        };
         indexes.extend(keys.map(|key| (key, lines.len())));
         lines.push(Line {
-            call: Call::PayFromHouse,
-            player_id: record.transfer.payee.as_ref().unwrap_or(&record.transfer.player).to_string(),
-            r#type: if is_bonus { TransferType::Bonus } else { TransferType::Refund }.as_str_name(),
+            call,
+            player_id: if is_requested { &other_side.player } else { &record.transfer.player }.to_string(),
+            r#type: payment_type(purpose).as_str_name(),
             ..payment_line(payment, Some(&record))
         });
     }

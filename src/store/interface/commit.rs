@@ -25,9 +25,9 @@ pub enum Commit {
     Table(Box<TableChange>),
     /// A deposit or a withdrawal.
     Transfer(Box<NewTransfer>),
-    /// Both sides of a payment from the house. The house's side comes first, so that all transactions lock the two
-    /// wallets in the same order. Both get the same time, so that the books balance at any time.
-    HousePayment(Box<[NewTransfer; 2]>),
+    /// Both sides of an internal payment, in the order pool, house, player, so that all transactions lock two wallets
+    /// in the same order. Both get the same time, so that the books balance at any time.
+    InternalPayment(Box<[NewTransfer; 2]>),
 }
 
 /// Appends a record to a hand. Rejected if the hand already has a record with this sequence number.
@@ -176,7 +176,7 @@ impl Commit {
                 std::iter::once((Stream::Table(change.table), &change.record)).chain(moved).collect()
             }
             Commit::Transfer(moved) => vec![(transfer(moved), &moved.record)],
-            Commit::HousePayment(sides) => sides.iter().map(|side| (transfer(side), &side.record)).collect(),
+            Commit::InternalPayment(sides) => sides.iter().map(|side| (transfer(side), &side.record)).collect(),
         }
     }
 
@@ -191,7 +191,7 @@ impl Commit {
             Commit::Act(act) => Some(act.hand),
             Commit::Deal(deal) => Some(deal.hand),
             Commit::End(end) => Some(end.hand),
-            Commit::Table(_) | Commit::Transfer(_) | Commit::HousePayment(_) => None,
+            Commit::Table(_) | Commit::Transfer(_) | Commit::InternalPayment(_) => None,
         }
     }
 

@@ -6,6 +6,7 @@ use super::audit::reports::ReportAudit;
 use super::audit::rows::RowAudit;
 use super::audit::schema::SchemaAudit;
 use super::catch_up::CatchUp;
+use super::currencies::CurrencyLists;
 use super::hand_lists::MonthlyPartitions;
 use super::lease::LeaseStore;
 use super::link::{Heartbeat, Link};
@@ -29,6 +30,8 @@ pub struct Parts<'a> {
     pub webhooks: &'a dyn WebhookStore,
     /// The lists that cover several wallets.
     pub wallet_lists: &'a dyn WalletLists,
+    /// The queries that find the currencies.
+    pub currencies: &'a dyn CurrencyLists,
     /// Suspensions, revocations and pauses.
     pub staff: &'a dyn StaffStore,
     /// The clocks of tournaments.
@@ -60,13 +63,14 @@ impl<'a> Parts<'a> {
     pub fn required<S>(store: &'a S) -> Parts<'a>
     where
         S: LogStore + ReportStore + WebhookStore + WalletLists + StaffStore + ClockStore + LeaseStore + StampStore,
-        S: LogAudit + ReportAudit + RowAudit + SchemaAudit,
+        S: CurrencyLists + LogAudit + ReportAudit + RowAudit + SchemaAudit,
     {
         Parts {
             log: store,
             reports: store,
             webhooks: store,
             wallet_lists: store,
+            currencies: store,
             staff: store,
             clocks: store,
             lease: store,

@@ -4,7 +4,7 @@
 use super::commit::Commit;
 use super::staff::StaffKind;
 use crate::engine::{Chips, Currency, PlayerId, TableEvent};
-use crate::ledger::{Transfer, TransferKind, WalletKey};
+use crate::ledger::{self, Transfer, TransferKind, WalletKey};
 use crate::record::TableRecord;
 
 /// The `kind` of the player's newest suspension or reinstatement, and an encoded table record. The table record belongs
@@ -38,6 +38,7 @@ impl SuspensionCheck {
     pub fn for_commit(commit: &Commit) -> Option<SuspensionCheck> {
         match commit {
             Commit::Transfer(new) => SuspensionCheck::for_transfer(&new.transfer),
+            Commit::InternalPayment(sides) => SuspensionCheck::for_transfer(&sides[1].transfer),
             Commit::Table(change) => {
                 SuspensionCheck::for_table_record(&TableRecord::decode(&change.record.bytes).ok()?)
             }
@@ -46,14 +47,17 @@ impl SuspensionCheck {
     }
 
     pub(crate) fn for_transfer(transfer: &Transfer) -> Option<SuspensionCheck> {
-        if transfer.kind != TransferKind::Withdrawal {
-            return None;
-        }
-        Some(SuspensionCheck {
-            player: transfer.player.clone(),
-            wallet: transfer.wallet(),
-            purpose: Purpose::Withdrawal,
-        })
+        let purpose = match transfer.kind {
+            TransferKind::Withdrawal | TransferKind::Paid(ledger::Purpose::Correction) => Purpose::Withdrawal,
+            TransferKind::Paid(ledger::Purpose::Entry | ledger::Purpose::Fee) => Purpose::Play,
+            _ => return None,
+        };
+        Some(SuspensionCheck { player: transfer.player.clone(), wallet: transfer.wallet(), purpose })
+    }
+
+    /// Whether only a block of withdrawals forbids the commit.
+    pub(crate) const fn is_withdrawal(&self) -> bool {
+        matches!(self.purpose, Purpose::Withdrawal)
     }
 
     pub(crate) fn for_play(player: &PlayerId, currency: &Currency) -> SuspensionCheck {

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use super::audit::records::{StoredTransfer, StoredWallet};
 use super::error::StoreError;
 use crate::engine::{Currencies, Currency, PlayerId};
-use crate::ledger::WalletKey;
+use crate::ledger::{Purpose, WalletKey};
 use crate::record::{Micros, Seq};
 
 /// A filter for listing wallets.
@@ -45,8 +45,13 @@ pub struct PaymentQuery {
     pub until: Option<Micros>,
     /// Whether to list the oldest payments first instead of the newest.
     pub oldest_first: bool,
-    /// Whether to list payments from the house too, each as the transfer in the player's wallet.
+    /// Whether to list internal payments too, each as its requested side.
     pub includes_house: bool,
+}
+
+/// An SQL condition for the requested side of an internal payment: the receiving one if a player is paid.
+pub(in crate::store) fn requested_side_sql(purpose: &str) -> String {
+    format!("({purpose} < {}) = (amount > 0)", Purpose::Entry as i16)
 }
 
 /// A transfer's position in a list that spans several wallets. The list is sorted by time first, because each wallet

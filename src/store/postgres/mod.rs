@@ -11,6 +11,7 @@
 mod bulk_audit;
 mod catch_up;
 mod clock;
+mod currencies;
 mod deck_keys;
 mod error;
 mod lease;

@@ -7,14 +7,14 @@ use super::PostgresStore;
 use super::link::pool::TypedQuery;
 use super::read::lists::{TransferRow, clamp_time};
 use super::values::{decode_tip, decode_wallet_key, to_i32};
-use crate::engine::{Currencies, Micros, PlayerId};
+use crate::engine::{Currencies, Micros};
 use crate::ledger::WalletKey;
 use crate::store::interface::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
-    WalletLists,
+    WalletLists, requested_side_sql,
 };
 
-/// An SQL condition that matches all wallets of player `$1`.
+/// An SQL condition that matches all wallets of the owner whose key in the default currency is `$1`.
 const OWNER_CONDITION: &str = "(player = $1 OR strpos(player, ' ') > 0 AND split_part(player, ' ', 1) = $1)";
 
 fn wallets_query(
@@ -23,9 +23,13 @@ fn wallets_query(
     limit: u32,
 ) -> TypedQuery<(String, i32, Vec<u8>, i64)> {
     // The `player` column holds the wallet's key: "OWNER" in the default currency, and otherwise "OWNER CURRENCY".
+    let first_key;
     let (condition, condition_value) = match filter {
         WalletFilter::Key(key) => ("player = $1", key.as_str()),
-        WalletFilter::Owner(owner) => (OWNER_CONDITION, owner.as_str()),
+        WalletFilter::Owner(owner) => {
+            first_key = WalletKey::in_default_currency(owner);
+            (OWNER_CONDITION, first_key.as_str())
+        }
         WalletFilter::Currency(currency) if currency.is_default() => ("strpos(player, ' ') = 0", ""),
         WalletFilter::Currency(currency) => {
             ("strpos(player, ' ') > 0 AND split_part(player, ' ', 2) = ANY (ARRAY[$1])", currency.as_str())
@@ -51,8 +55,8 @@ fn wallets_query(
 /// The transfers that a list covers.
 #[derive(Clone, Copy)]
 enum Source<'a> {
-    /// All transfers of one player.
-    Owner(&'a PlayerId),
+    /// All transfers of the owner of this wallet, which is in the default currency.
+    Owner(&'a WalletKey),
     /// The payments of all players.
     Payments(&'a PaymentQuery),
 }
@@ -68,12 +72,12 @@ fn transfers_query(
     let (is_listed, name) = match source {
         Source::Owner(owner) => (OWNER_CONDITION.to_owned(), owner.as_str()),
         Source::Payments(query) => {
-            let kinds = if query.includes_house { "(purpose IS NULL OR amount > 0)" } else { "purpose IS NULL" };
+            let internal = if query.includes_house { requested_side_sql("purpose") } else { "false".to_owned() };
             let (in_currency, name) = match &query.currencies {
                 Currencies::All => ("", ""),
                 Currencies::One(name) => (" AND split_part(player, ' ', 2) = $1", name.as_str()),
             };
-            (format!("seat IS NULL AND {kinds}{in_currency}"), name)
+            (format!("seat IS NULL AND (purpose IS NULL OR {internal}){in_currency}"), name)
         }
     };
     let (follows, follows_or_equals, direction) = if oldest_first { (">", ">=", "ASC") } else { ("<", "<=", "DESC") };
@@ -148,7 +152,8 @@ impl WalletLists for PostgresStore {
         after: Option<&TransferCursor>,
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
-        let source = Source::Owner(&query.owner);
+        let first_key = WalletKey::in_default_currency(&query.owner);
+        let source = Source::Owner(&first_key);
         let page = || transfers_query(source, [query.from, query.until], query.oldest_first, after, limit);
         self.shares.lists.read(page).await?.into_iter().map(TransferRow::decode).collect()
     }

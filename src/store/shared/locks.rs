@@ -22,7 +22,7 @@ impl Subject {
             Commit::End(end) => Subject::Table(end.table),
             Commit::Table(change) => Subject::Table(change.table),
             Commit::Transfer(moved) => Subject::Wallet(moved.transfer.wallet()),
-            Commit::HousePayment(sides) => Subject::Wallet(sides[0].transfer.wallet()),
+            Commit::InternalPayment(sides) => Subject::Wallet(sides[0].transfer.wallet()),
         }
     }
 

@@ -35,6 +35,7 @@ const POSTGRES: &[(i64, &str, &str)] = &[
     (25, "lease", include_str!("../../../migrations/postgres/0025_lease.sql")),
     (26, "house_payments", include_str!("../../../migrations/postgres/0026_house_payments.sql")),
     (27, "report_totals", include_str!("../../../migrations/postgres/0027_report_totals.sql")),
+    (28, "prize_pool", include_str!("../../../migrations/postgres/0028_prize_pool.sql")),
 ];
 
 const SQLITE: &[(i64, &str, &str)] = &[
@@ -58,6 +59,7 @@ const SQLITE: &[(i64, &str, &str)] = &[
     (25, "lease", include_str!("../../../migrations/sqlite/0025_lease.sql")),
     (26, "house_payments", include_str!("../../../migrations/sqlite/0026_house_payments.sql")),
     (27, "report_totals", include_str!("../../../migrations/sqlite/0027_report_totals.sql")),
+    (28, "prize_pool", include_str!("../../../migrations/sqlite/0028_prize_pool.sql")),
 ];
 
 /// Migration lines with this prefix are skipped, because they need the CREATEROLE privilege even if the role exists.

@@ -27,7 +27,7 @@ pub(super) async fn write_hand_commits(
             Commit::Deal(deal) => deals.push(&**deal),
             Commit::End(end) => ends.push(&**end),
             // Table changes and transfers are written separately.
-            Commit::Table(_) | Commit::Transfer(_) | Commit::HousePayment(_) => {}
+            Commit::Table(_) | Commit::Transfer(_) | Commit::InternalPayment(_) => {}
         }
     }
 
@@ -58,7 +58,7 @@ pub(super) async fn write_hand_commits(
         Commit::Act(act) => is_stored(&act.record),
         Commit::End(end) => is_stored(&end.record),
         Commit::Deal(deal) => inserted_hands.contains(&deal.hand),
-        Commit::Table(_) | Commit::Transfer(_) | Commit::HousePayment(_) => false,
+        Commit::Table(_) | Commit::Transfer(_) | Commit::InternalPayment(_) => false,
     };
     Ok(commits.iter().map(|commit| if is_written(commit) { Ok(()) } else { Err(StoreError::Conflict) }).collect())
 }

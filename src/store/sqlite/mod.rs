@@ -10,6 +10,7 @@ mod audited_hands;
 mod backup;
 mod bulk_audit;
 mod connection;
+mod currencies;
 mod deck_keys;
 mod error;
 mod file;

@@ -92,8 +92,8 @@ async fn check_preconditions(conn: &mut SqliteConnection, change: &TableChange) 
     if (hash, latest) == (change.previous, change.latest) { Ok(()) } else { Err(StoreError::Conflict) }
 }
 
-/// Writes both sides of a payment from the house, with the same time.
-pub(super) async fn write_house_payment(
+/// Writes both sides of an internal payment, with the same time.
+pub(super) async fn write_internal_payment(
     conn: &mut SqliteConnection,
     sides: &[NewTransfer; 2],
     at: Option<Micros>,

@@ -11,7 +11,7 @@ use crate::engine::{Currency, Micros};
 use crate::ledger::WalletKey;
 use crate::store::interface::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
-    WalletLists,
+    WalletLists, requested_side_sql,
 };
 
 /// Matches the wallet keys of player `?1`. A key is the player's ID, optionally followed by a space and a currency. The
@@ -26,9 +26,13 @@ impl WalletLists for SqliteStore {
         after: Option<&WalletKey>,
         limit: u32,
     ) -> Result<Vec<StoredWallet>, StoreError> {
+        let first_key;
         let (condition, value) = match filter {
             WalletFilter::Key(key) => ("player = ?1", key.as_str()),
-            WalletFilter::Owner(owner) => (OWNER_FILTER, owner.as_str()),
+            WalletFilter::Owner(owner) => {
+                first_key = WalletKey::in_default_currency(owner);
+                (OWNER_FILTER, first_key.as_str())
+            }
             WalletFilter::Currency(currency) if currency.is_default() => ("instr(player, ' ') = 0", ""),
             WalletFilter::Currency(currency) => {
                 ("instr(player, ' ') > 0 AND substr(player, instr(player, ' ') + 1) = ?1", currency.as_str())
@@ -55,7 +59,8 @@ impl WalletLists for SqliteStore {
              WHERE page.rowid IN (SELECT rowid FROM wallet_records WHERE player = key AND {in_page} {order}) {order}"
         );
 
-        let rows = query_as(AssertSqlSafe(sql)).bind(query.owner.as_str());
+        let first_key = WalletKey::in_default_currency(&query.owner);
+        let rows = query_as(AssertSqlSafe(sql)).bind(first_key.as_str());
         self.read_list_page(bind_page(rows, [query.from, query.until], query.oldest_first, after, limit)).await
     }
 
@@ -67,8 +72,9 @@ impl WalletLists for SqliteStore {
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (in_page, order) = page_clauses(query.oldest_first);
         let in_currency = "(?1 IS NULL OR substr(player, instr(player || ' ', ' ') + 1) = ?1)";
-        let or_from_house = if query.includes_house { " OR amount > 0" } else { "" };
-        let is_payment = format!("seat IS NULL AND ({} IS NULL{or_from_house})", self.purpose_sql().await?);
+        let purpose = self.purpose_sql().await?;
+        let internal = if query.includes_house { requested_side_sql(purpose) } else { "false".to_owned() };
+        let is_payment = format!("seat IS NULL AND ({purpose} IS NULL OR {internal})");
         let sql = format!("SELECT * FROM wallet_records WHERE {is_payment} AND {in_currency} AND {in_page} {order}");
 
         let rows = query_as(AssertSqlSafe(sql)).bind(query.currencies.single_currency().map(Currency::as_str));

@@ -99,8 +99,8 @@ async fn write_in_savepoint(
         (Ok(()), [Commit::Transfer(transfer)]) => {
             tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
         }
-        (Ok(()), [Commit::HousePayment(sides)]) => {
-            tables::write_house_payment(&mut savepoint, sides, at).await.map(|()| vec![Ok(())])
+        (Ok(()), [Commit::InternalPayment(sides)]) => {
+            tables::write_internal_payment(&mut savepoint, sides, at).await.map(|()| vec![Ok(())])
         }
         (Ok(()), _) => hands::write_hand_commits(&mut savepoint, commits, at).await,
     };

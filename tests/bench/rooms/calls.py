@@ -19,7 +19,7 @@ from rooms.room import BUSY_WALLET, Room
 
 Request = dict[str, Any]
 ENDLESS = {"WatchHand", "WatchLog", "WatchTable"}
-WHOLE_ROOM = {"GetBooks", "ListDeckKeys", "Reconcile"}
+WHOLE_ROOM = {"GetBooks", "ListCurrencies", "ListDeckKeys", "Reconcile"}
 
 
 def build_reads(room: Room) -> dict[str, Request]:
@@ -32,7 +32,7 @@ def build_reads(room: Room) -> dict[str, Request]:
     return {
         **dict.fromkeys(of_hand, hand),
         **dict.fromkeys(of_day, day),
-        **{name: {} for name in [*of_room, "ListWallets", "Reconcile"]},
+        **{name: {} for name in [*of_room, "ListCurrencies", "ListWallets", "Reconcile"]},
         "ExportHands as PHH": {"filter": day, "format": "EXPORT_FORMAT_PHH"},
         "ExportHands as JSON": {"filter": day, "format": "EXPORT_FORMAT_JSON_LINES"},
         "GetPairReport": day | {"playerId": "ann", "otherPlayerId": "bob"},

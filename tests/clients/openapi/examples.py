@@ -29,6 +29,14 @@ CONSTANTS = {
     "updateMask": "rake,rules.maxRaises",
 }
 
+# The types of each payment between two wallets. A guarantee is part of every such example.
+PAYMENT_TYPES = {
+    "PayFromHouse": ["TRANSFER_TYPE_BONUS", "TRANSFER_TYPE_REFUND"],
+    "PayToHouse": ["TRANSFER_TYPE_FEE", "TRANSFER_TYPE_CORRECTION"],
+    "PayIntoPool": ["TRANSFER_TYPE_ENTRY"],
+    "PayFromPool": ["TRANSFER_TYPE_PRIZE", "TRANSFER_TYPE_RETURNED_ENTRY"],
+}
+
 
 class Game:
     """A new table with two players. `values` has what the required fields of the next request need."""
@@ -101,9 +109,11 @@ def example(api, call):
         game.play()
     if call == "GetEvidence":
         game.wait_for_log()
-    if call == "PayFromHouse":
-        game.call("Deposit", playerId="house", amount="1000")
-        game.values["type"] = "TRANSFER_TYPE_BONUS"
+    if call in PAYMENT_TYPES:
+        game.call("Deposit", playerId="house", amount="2000")
+        game.call("Deposit", amount="1000")
+        game.values["type"] = PAYMENT_TYPES[call][0]
+        game.call("PayIntoPool", playerId="house", amount="1000", type="TRANSFER_TYPE_GUARANTEE")
     if call == "SeizeChips":
         game.call("SuspendPlayer")
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from queue import Empty
 from tempfile import TemporaryDirectory
 
-from examples import CASH, CONSTANTS, Game, example
+from examples import CASH, CONSTANTS, PAYMENT_TYPES, Game, example
 from receiver import start_receiver
 from sandbox import DEALER, TIMEOUT_SECONDS, Api, run_tokens, schema, start_sandbox, validator
 
@@ -105,8 +105,9 @@ class Webhooks(unittest.TestCase):
         Game(api, CASH | {"timeToAct": "0.1s", "dealAfter": "0.1s"})
         for call in ("PauseTournament", "Cut"):
             api.call(call, example(api, call))
-        for kind in ("TRANSFER_TYPE_BONUS", "TRANSFER_TYPE_REFUND"):
-            api.call("PayFromHouse", example(api, "PayFromHouse") | {"type": kind})
+        for call, kinds in PAYMENT_TYPES.items():
+            for kind in kinds:
+                api.call(call, example(api, call) | {"type": kind})
         change_seats(api, connect)
         lose_all_chips(api)
 

@@ -15,8 +15,8 @@ from tournament_room import CASH, EXAMPLES, Room, results
 
 # Who is killed when this many players are left. Two tables still play then, so the end is not near.
 KILLS = {17: "dealer", 16: "director", 11: "dealer"}
-# All that the director of 0.1.0 saved.
-OLD_PLAN = ("name", "entrants", "start_time", "level_seconds", "resume_token")
+# All that the director of 0.1.0 saved, and how this tournament has taken its fees.
+OLD_PLAN = ("name", "entrants", "start_time", "level_seconds", "resume_token", "uses_pool")
 ENCODINGS = ("utf-8", "utf-16-le", "utf-16-be")
 
 
@@ -103,14 +103,38 @@ class Program(Room):
             self.dealer.deposit(player_id=player, amount=10**15 - CASH)
         command = [sys.executable, "-B", EXAMPLES / "director.py", self.address, "cup", "--players=players",
                    "--level-seconds=1", "--start-in=0", "--chips=9", "--levels=1000"]
-        winner = re.search(r"too full for a prize: (\w+)\.", self.run_to_end(*command, code=1))[1]
+        winner = re.search(r"125 for (\w+) .*too full", self.run_to_end(*command, code=1))[1]
         self.assertEqual(self.transfers("bob" if winner == "ann" else "ann")[-1], (75, "place 2"))
-        self.dealer.withdraw(player_id=winner, amount=25, request_id="cup-prize")
+        self.dealer.withdraw(player_id=winner, amount=25, request_id=f"cup-prize/{winner}")
         self.run_to_end(*command)
         state = self.folder / "cup.json"
         state.write_text(state.read_text().replace("[50, 30, 20]", "[100]"))
         self.assertIn("REQUEST_ID_REUSED", self.run_to_end(*command, "--prizes=100", code=1))
         self.assertEqual(self.transfers(winner)[-2:], [(-25, ""), (125, "place 1")])
+
+    def test_the_house_keeps_exactly_its_fee_in_a_named_currency(self) -> None:
+        self.options = ["--cash-currency=eur"]
+        self.open()
+        # The last id is too long for a request id, and "short" can pay only the entry.
+        cash = {"ann": CASH, "bob": CASH, "short": 105, "z" * 64: CASH}
+        for player, amount in cash.items():
+            self.dealer.deposit(player_id=player, amount=amount, currency="eur")
+        (self.folder / "players").write_text("\n".join(cash))
+        self.addCleanup(bots.start(self.dealer, "cup").set)
+        command = [sys.executable, "-B", EXAMPLES / "director.py", self.address, "cup", "--players=players",
+                   "--level-seconds=1", "--start-in=0", "--chips=9", "--levels=1000", "--house-fee=10"]
+
+        self.assertIn("Check the currency", self.run_to_end(*command, code=1))
+        output = self.run_to_end(*command, "--currency=eur")
+
+        self.assertIn("--currency=eur --house-fee 10", self.run_to_end(*command, code=1))
+        self.assertEqual(results(self.run_to_end(*command, "--currency=eur")), results(output))
+        self.assertEqual((len(results(output)), sum(prize for _, _, prize in results(output))), (3, 300))
+        books = self.dealer.get_books(currency="eur")
+        self.assertEqual((books.deposits, books.withdrawals), (sum(cash.values()), 0))
+        self.assertEqual((books.in_prize_pool, books.in_house_wallet, books.difference), (0, 30, 0))
+        self.assertEqual(self.dealer.get_wallet(player_id="short", currency="eur").wallet.balance, 105)
+        self.run_to_end(self.program, "reconcile", "--connect", self.address)
 
     def test_a_mistake_in_the_levels_or_the_players_is_named_before_a_plan_is_saved(self) -> None:
         self.open()

@@ -149,13 +149,13 @@ class RestoredRoom(Room):
 
 class Restores(RestoredRoom):
     def test_each_fee_and_prize_is_booked_once_with_a_released_plan(self):
-        cases = [("no plan", NO_PRIZES), ("after Withdraw", NOTHING), ("after Deal", NO_PRIZES),
+        cases = [("no plan", NO_PRIZES), ("after PayIntoPool", NOTHING), ("after Deal", NO_PRIZES),
                  ("after TakeSeat", EVERYTHING)]
 
         self.try_backups(self.play(), cases)
 
     def test_a_partly_paid_result_is_completed_if_the_plan_has_it_and_refunded_if_not(self):
-        self.play(until="after Deposit cup-prize")
+        self.play(until="after PayFromPool cup-prize")
         plan = self.plan.read_text()
         self.restore("before Deal", EVERYTHING)
 
@@ -164,8 +164,8 @@ class Restores(RestoredRoom):
         self.plan.write_text(plan)
         output = self.direct()
 
-        self.assertCountEqual(re.findall(rf"Deposit {FEE} for (\w+)", message), PLAYERS)
-        self.assertEqual(re.findall(r"Withdraw the prize of \d+ from (\w+)", message), [results(output)[0][1]])
+        self.assertCountEqual(re.findall(rf"PayFromPool {FEE} for (\w+)", message), PLAYERS)
+        self.assertEqual(re.findall(r"PayToHouse the prize of \d+ from (\w+)", message), [results(output)[0][1]])
         self.assertEqual(sum(prize for _, _, prize in results(output)), FEE * len(PLAYERS))
         self.check_result_stands(output)
 
@@ -174,13 +174,14 @@ class Restores(RestoredRoom):
         self.restore("no wallets", '.*"p[01]"')
 
         before = self.refusal()
-        self.dealer.deposit(player_id="p0", amount=FEE, request_id="cup-refund")
+        self.dealer.pay_from_pool(player_id="p0", amount=FEE, type=razz.TRANSFER_TYPE_RETURNED_ENTRY,
+                                  request_id="cup-refund/p0")
         after = self.refusal()
 
         self.assertIn("p2 p3, who cannot pay", before)
-        self.assertCountEqual(re.findall(rf"Deposit {FEE} for (\w+)", before), ["p0", "p1"])
+        self.assertCountEqual(re.findall(rf"PayFromPool {FEE} for (\w+)", before), ["p0", "p1"])
         self.assertIn("refunded the fees of p0", after)
-        self.assertEqual(re.findall(rf"Deposit {FEE} for (\w+)", after), ["p1"])
+        self.assertEqual(re.findall(rf"PayFromPool {FEE} for (\w+)", after), ["p1"])
 
     def test_a_lost_fee_is_not_refunded_and_a_lost_refusal_costs_no_seat(self):
         def intervene(step):
@@ -217,7 +218,7 @@ class Restores(RestoredRoom):
     def test_a_running_director_retries_no_prize_for_lost_hands_and_says_what_it_waits_for(self):
         def restore_during_a_prize(step):
             self.back_up(step)
-            if step.startswith("before Deposit cup-prize") and self.database == "razz.db":
+            if step.startswith("before PayFromPool cup-prize") and self.database == "razz.db":
                 self.restore("before Deal", EVERYTHING, resume=False)
                 raise razz.RazzError(StatusCode.UNAVAILABLE, "the dealer has stopped")
 

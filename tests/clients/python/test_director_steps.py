@@ -191,11 +191,11 @@ class Steps(DirectedRoom):
         # When, who (or else the player of the step), and whether withdrawals are blocked.
         due = [
             ("start", "p0", False),
-            ("before Withdraw cup-fee p1", "", True),
-            ("after Withdraw cup-fee p2", "", True),
+            ("before PayIntoPool cup-fee/p1", "", True),
+            ("after PayIntoPool cup-fee/p2", "", True),
             ("before TakeSeat .* p3", "", False),
             (r"before TakeSeat seat-\d-2", "", True),
-            ("before Deposit cup-prize", "", True),
+            ("before PayFromPool cup-prize", "", True),
         ]
 
         def trouble(step: str, request: Any) -> None:
@@ -205,7 +205,7 @@ class Steps(DirectedRoom):
                 if request:
                     crash()
             # The next run could seat this player, but must not.
-            if step == "after Deposit cup-refund p3":
+            if step == "after PayFromPool cup-refund/p3 p3":
                 self.dealer.reinstate_player(player_id="p3")
                 crash()
 
@@ -215,6 +215,42 @@ class Steps(DirectedRoom):
         self.assertCountEqual([player for _, player, _ in results(output)], ["p4", "p5", "p6", "p7"])
         self.assertEqual([len(self.transfers(f"p{number}")) for number in range(4)], [1, 1, 3, 3])
         self.assertEqual(self.dealer.get_wallet(player_id="p3", currency="cup").wallet.balance, 0)
+
+    def test_a_plan_of_0_9_0_finishes_with_its_own_calls_and_ids(self) -> None:
+        def save_plan(step: str, _: Any) -> None:
+            if step == "start":
+                terms = {"fee": FEE, "chips": CHIPS, "levels": [1000], "prizes": [50, 30, 20], "seats": 2}
+                plan = {"name": "cup", "entrants": {f"p{number}": "" for number in range(4)}, "level_seconds": 1,
+                        "resume_token": "", "terms": terms, "stops_clock": None}
+                (self.folder / "plan").write_text(json.dumps(plan))
+                # The director of 0.9.0 had taken this fee before it was stopped.
+                self.dealer.withdraw(player_id="p0", amount=FEE, reference="cup: fee", request_id="cup-fee")
+
+        self.open()
+        self.direct(4, BUBBLE, save_plan)
+
+        payments = self.dealer.each.list_payments(include_house_payments=True)
+        self.assertEqual({(one.type, one.request_id) for one in payments if one.reference},
+                         {(razz.TRANSFER_TYPE_WITHDRAWAL, "cup-fee"), (razz.TRANSFER_TYPE_DEPOSIT, "cup-prize")})
+
+    def test_a_prize_that_the_pool_cannot_cover_is_named_and_paid_by_the_next_run(self) -> None:
+        def trouble(step: str, _: Any) -> None:
+            if step.startswith("before PayFromPool") and not due:
+                due.append("")
+                self.dealer.pay_from_pool(player_id="other", amount=1, type=razz.TRANSFER_TYPE_PRIZE)
+
+        def refill_pool(message: str) -> None:
+            due.append(message)
+            self.dealer.pay_into_pool(player_id="other", amount=1, type=razz.TRANSFER_TYPE_ENTRY)
+            crash()
+
+        due: list[str] = []
+        self.open()
+        with patch.object(director.sys, "exit", refill_pool):
+            self.direct(4, BUBBLE, trouble)
+
+        self.assertEqual(len(due), 2)
+        self.assertRegex(due[1], r"still due.*\n  \d+ for p\d \(place 3\), because the prize pool has too few chips$")
 
     def test_staff_move_players_and_take_chips_before_the_director_seats_them(self) -> None:
         def trouble(step: str, request: Any) -> None:
@@ -278,12 +314,12 @@ class Steps(DirectedRoom):
         self.open()
         with patch.object(Dealer, "_send", autospec=True, side_effect=Dealer._send) as send:
             self.direct(4, BUBBLE, lambda *_: None)
-        fees = [call.args[2] for call in send.call_args_list if call.args[1].endswith("/Withdraw")]
+        fees = [call.args[2] for call in send.call_args_list if call.args[1].endswith("/PayIntoPool")]
         attempt = next(fee for fee in fees if fee.player_id == "penniless")
 
         self.dealer.deposit(player_id="penniless", amount=FEE)
 
-        self.assertRaisesRegex(razz.RazzError, "^WALLET_CHANGED", self.dealer.withdraw, attempt)
+        self.assertRaisesRegex(razz.RazzError, "^WALLET_CHANGED", self.dealer.pay_into_pool, attempt)
 
     def test_a_player_whom_staff_seat_at_an_emptied_table_plays_on(self) -> None:
         def trouble(step: str, request: Any) -> None:

@@ -107,5 +107,6 @@ class Room(unittest.TestCase):
             self.assertFalse(self.hands(player))
         for player in ("penniless", "house"):
             self.assertFalse(self.transfers(player))
+        self.assertEqual(self.dealer.get_wallet(player_id="prize pool").wallet.balance, 0)
         self.assertEqual({(one.status, len(one.player_ids)) for one in self.tables()}, {(razz.TABLE_STATUS_CLOSED, 0)})
         self.run_to_end(self.program, "reconcile", "--connect", self.address)

@@ -24,6 +24,12 @@ export const FORMS: Record<string, string[]> = {
   withdraw: ["cashier", "operator"],
   "pay-bonus": ["cashier"],
   "pay-refund": ["cashier"],
+  "pay-prize": ["cashier"],
+  "return-entry": ["cashier"],
+  "take-fee": ["cashier"],
+  "take-back": ["cashier"],
+  "take-entry": ["cashier"],
+  "pay-guarantee": ["cashier"],
   "collect-rake": ["operator"],
   void: ["operator"],
   "open-deck": ["auditor"],
@@ -105,6 +111,12 @@ export async function* commands(room: Room): AsyncGenerator<[who: string, path: 
   await room.api.deposit({ playerId: "house", amount: 2n });
   yield ["cashier", "/do/pay-bonus", { player_id: "ann", amount: "1" }];
   yield ["cashier", "/do/pay-refund", { player_id: "ann", amount: "1" }];
+  for (const form of ["take-fee", "take-back", "take-entry"]) {
+    yield ["cashier", `/do/${form}`, { player_id: "ann", amount: "1" }];
+  }
+  yield ["cashier", "/do/pay-guarantee", { amount: "1" }];
+  yield ["cashier", "/do/pay-prize", { player_id: "ann", amount: "1" }];
+  yield ["cashier", "/do/return-entry", { player_id: "ann", amount: "1" }];
   yield ["auditor", "/do/open-deck", { hand_id: handId, opened_by: "audit", reason: "a complaint" }];
   yield ["table-manager", "/do/add-chips", bob, "platform"];
   yield ["table-manager", "/do/remove", bob, "platform"];

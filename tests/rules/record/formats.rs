@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use prost::Message;
+use razz_dealer::internal::engine::PlayerId;
 use razz_dealer::internal::engine::{
     Currency, Event, LeaveCause, Level, Micros, Occupant, Opening, PlayerName, Stakes, Stops, TableEvent, Tournament,
 };
@@ -124,13 +125,51 @@ pub fn format_4_records() -> Vec<Record> {
 
 /// Returns both sides of a bonus and of a refund.
 pub fn format_6_records() -> Vec<Record> {
-    let sides = [Purpose::Bonus, Purpose::Refund].map(|purpose| {
-        let mut paid = golden::buy_in();
-        paid.transfer.kind = TransferKind::FromHouse(purpose);
-        let paying = WalletRecord { transfer: paid.transfer.other_side().expect("the house's side"), ..paid.clone() };
-        [paid, paying].map(Record::Wallet)
+    sides_of_payments(&Purpose::ALL[..2])
+}
+
+/// Returns both sides of each other payment between two wallets.
+pub fn format_7_records() -> Vec<Record> {
+    sides_of_payments(&Purpose::ALL[2..])
+}
+
+fn sides_of_payments(purposes: &[Purpose]) -> Vec<Record> {
+    let sides = purposes.iter().flat_map(|&purpose| {
+        let mut named = golden::buy_in();
+        named.transfer.kind = TransferKind::requested_side(purpose);
+        if purpose == Purpose::Guarantee {
+            named.transfer.player = player("house");
+        }
+        let other = WalletRecord { transfer: named.transfer.other_side().expect("the other side"), ..named.clone() };
+        [named, other].map(Record::Wallet)
     });
-    sides.concat()
+    sides.collect()
+}
+
+#[test]
+fn record_has_only_the_payments_that_its_wallet_allows() {
+    let owners = ["ann", "house", "prize pool"].map(|id| PlayerId::new_owner(id).expect("an owner"));
+    let sides =
+        Purpose::ALL.into_iter().flat_map(|purpose| [TransferKind::Paid(purpose), TransferKind::Received(purpose)]);
+    let mut accepted = Vec::new();
+
+    for kind in sides.chain([TransferKind::Deposit, TransferKind::Withdrawal]) {
+        for (owner, other) in
+            owners.iter().flat_map(|owner| owners.iter().map(Some).chain([None]).map(move |other| (owner, other)))
+        {
+            let mut record = golden::buy_in();
+            (record.transfer.kind, record.transfer.player, record.transfer.other_player) =
+                (kind, owner.clone(), other.cloned());
+            if WalletRecord::decode(&record.encode()).as_ref() == Ok(&record) {
+                accepted.push((owner.as_str(), kind));
+            }
+        }
+    }
+
+    // Each payment has two sides, and only a player and the house have deposits and withdrawals.
+    assert_eq!(accepted.len(), 2 * Purpose::ALL.len() + 4, "{accepted:?}");
+    let from_pool = accepted.iter().filter(|(owner, kind)| *owner == "prize pool" && !kind.is_gain());
+    assert!(from_pool.map(|(_, kind)| *kind).eq([Purpose::Prize, Purpose::ReturnedEntry].map(TransferKind::Paid)));
 }
 
 /// Returns a record for each addition since format 1, with the format that it needs. Each record uses as few other
@@ -150,6 +189,7 @@ pub fn additions() -> impl Iterator<Item = (u8, Record)> {
         (5, with_clocks().to_vec()),
         (5, with_guests().to_vec()),
         (6, format_6_records()),
+        (7, format_7_records()),
     ];
     by_format.into_iter().flat_map(|(number, records)| records.into_iter().map(move |record| (number, record)))
 }
@@ -178,7 +218,7 @@ fn record_with_new_fields_requires_the_newer_format() {
 
 #[test]
 fn record_without_new_fields_keeps_older_format() {
-    // These records use nothing that formats 4 to 6 added.
+    // These records use nothing that formats 4 to 7 added.
     let random_records = (0..10).flat_map(super::random_table_records);
     let records = random_records.chain(super::wallet_records()).chain(super::golden_records());
 
@@ -186,7 +226,7 @@ fn record_without_new_fields_keeps_older_format() {
         let mut bytes = record.encode();
         assert!(format_number(&bytes) < 4, "{record:?}");
 
-        for newer in 4..=6 {
+        for newer in 4..=7 {
             bytes[FORMAT_BYTE] = newer;
             assert!(record.decode_same_kind(&bytes).is_err(), "{record:?} has a second encoding");
         }

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use prost::Message;
 use random_play::{Dice, TableHistory, chips, player, random_table_settings, seat};
 use razz_dealer::internal::engine::{Deck, DeckOrigin, Event, TableCommand};
-use razz_dealer::internal::ledger::TransferKind;
+use razz_dealer::internal::ledger::{Purpose, TransferKind};
 use razz_dealer::internal::record::{HandRecord, OpenDeck, Proof, RecordError, TableRecord, WalletRecord};
 use razz_dealer::pb::record as pb;
 
@@ -72,14 +72,16 @@ fn event_names(record: &Record) -> Vec<&'static str> {
             TransferKind::BuyIn { .. } => "BuyIn",
             TransferKind::CashOut { .. } => "CashOut",
             TransferKind::Rake { .. } => "Rake",
-            TransferKind::FromHouse(_) => "FromHouse",
-            TransferKind::ToPlayer(_) => "ToPlayer",
+            TransferKind::Received(Purpose::Bonus | Purpose::Refund) => "FromHouse",
+            TransferKind::Paid(Purpose::Bonus | Purpose::Refund) => "ToPlayer",
+            TransferKind::Received(_) => "Received",
+            TransferKind::Paid(_) => "Paid",
         }],
     }
 }
 
 /// The number of kinds of hand events, table events and transfers.
-const EVENT_KINDS: usize = 23 + 17 + 7;
+const EVENT_KINDS: usize = 23 + 17 + 9;
 
 /// Returns the kind of each event or transfer, as it appears in the encoded protobuf message.
 fn encoded_kinds(record: &Record) -> Vec<String> {
@@ -100,11 +102,16 @@ fn encoded_kinds(record: &Record) -> Vec<String> {
     }
 }
 
+/// Returns records of the kinds that formats 4 and later have added.
+fn later_records() -> Vec<Record> {
+    [formats::format_4_records(), cut::format_5_records(), formats::format_6_records(), formats::format_7_records()]
+        .concat()
+}
+
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn every_event_kind_round_trips_through_encoding() {
-    let additions = [formats::format_4_records(), cut::format_5_records(), formats::format_6_records()].concat();
-    let records = (0..200).flat_map(random_table_records).chain(wallet_records()).chain(additions);
+    let records = (0..200).flat_map(random_table_records).chain(wallet_records()).chain(later_records());
 
     let mut seen = BTreeSet::new();
     for record in records {
@@ -149,10 +156,9 @@ fn record_bytes_do_not_depend_on_down_cards() {
 #[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn changed_bytes_never_decode_to_same_record() {
-    let additions = [formats::format_4_records(), cut::format_5_records(), formats::format_6_records()].concat();
     let random_sample = random_table_records(3).into_iter().step_by(7);
 
-    for record in golden_records().chain(wallet_records()).chain(additions).chain(random_sample) {
+    for record in golden_records().chain(wallet_records()).chain(later_records()).chain(random_sample) {
         let bytes = record.encode();
 
         for place in 0..bytes.len() {

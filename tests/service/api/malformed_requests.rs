@@ -23,7 +23,7 @@ use tonic::{Code, Status};
 
 use super::calls::{Call, CallFuture, Refusal, change, refusal};
 
-const PATHS: [&str; 37] = [
+const PATHS: [&str; 40] = [
     "DealerService/Deal",
     "DealerService/Act",
     "DealerService/Settle",
@@ -57,6 +57,9 @@ const PATHS: [&str; 37] = [
     "StaffService/ResumePlay",
     "WalletService/Deposit",
     "WalletService/Withdraw",
+    "WalletService/PayToHouse",
+    "WalletService/PayIntoPool",
+    "WalletService/PayFromPool",
     "WalletService/GetWallet",
     "WalletService/ListWallets",
     "WalletService/ListTransfers",

@@ -3,6 +3,7 @@
 
 pub mod calls;
 mod concurrent_reads;
+mod currency_list;
 pub mod cuts;
 mod decks;
 mod discovery;
@@ -21,6 +22,7 @@ mod new_terms;
 pub mod page_tokens;
 mod pagination;
 mod payments;
+mod prize_pool;
 mod reasons;
 mod rejected_commands;
 mod retries;

@@ -99,6 +99,7 @@ async fn every_list_rejects_the_token_of_another_list() {
         server.list_deck_keys(ListDeckKeysRequest)
         staff.list_staff_records(ListStaffRecordsRequest)
         tables.list_tables(ListTablesRequest)
+        wallets.list_currencies(ListCurrenciesRequest)
         wallets.list_payments(ListPaymentsRequest)
         wallets.list_transfers(ListTransfersRequest)
         wallets.list_wallets(ListWalletsRequest)

@@ -87,6 +87,7 @@ fn money_lists(now: i64) -> Vec<Row> {
         ("ListWallets", json!({}), "wallets", WALLET, Stable),
         ("ListWallets", json!({"allCurrencies": true}), "wallets", WALLET, Stable),
         ("ListWallets", json!({"playerId": ann, "allCurrencies": true}), "wallets", WALLET, Stable),
+        ("ListCurrencies", json!({"includeTournaments": true}), "currencies", "name", Ascending("name")),
         ("ListBalances", json!({"time": tomorrow}), "balances", "playerId", Ascending("playerId")),
         ("GetPeriodBooks", json!({"startTime": last_week, "byDay": true}), "rows", "day", Ascending("day")),
         (

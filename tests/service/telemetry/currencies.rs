@@ -1,4 +1,4 @@
-//! Tests that chip metrics cover only the default currency, while hand metrics cover all currencies.
+//! Tests that no metric adds up the chips of different currencies.
 
 use std::net::SocketAddr;
 
@@ -31,7 +31,7 @@ fn serve_with_metrics(db: &TestDb) -> (ServeProcess, SocketAddr) {
 
 /// Seats three players with 200 chips each, plays one hand, and leaves a second hand open. Returns the first hand's
 /// rake.
-async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) -> i64 {
+pub async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) -> i64 {
     let rake = Some(pb::Rake { amount: 1, step: 2, ..pb::Rake::default() });
     let settings = pb::TableSettings { currency: currency.into(), rake, ..settings(pb::RulesPreset::Pokerstars) };
     client.tables.create_table(create(table_id, settings)).await.expect("a table");
@@ -55,16 +55,19 @@ async fn play_raked_hand(client: &mut Client, table_id: &str, currency: &str) ->
     hand.rake
 }
 
-async fn chip_metrics_count_only_default_currency(db: &TestDb) {
+async fn chip_metrics_keep_currencies_apart(db: &TestDb) {
     let (first, address) = serve_with_metrics(db);
     let mut client = first.client().await;
 
     let rake = play_raked_hand(&mut client, TABLE, "").await;
-    play_raked_hand(&mut client, PLAY_MONEY_TABLE, "play").await;
+    let play_rake = play_raked_hand(&mut client, PLAY_MONEY_TABLE, "play").await;
 
     let (_, metrics) = http_request(address, "GET /metrics").await;
     assert_eq!(metric_value(&metrics, "razz_hands_finished_total", &[("outcome", "settled")]), Some(2), "{metrics}");
     assert_eq!(metric_value(&metrics, "razz_rake_total", &[]), Some(rake), "{metrics}");
+    let by_currency =
+        |metrics: &str, name| ["(default)", "play"].map(|it| metric_value(metrics, name, &[("currency", it)]));
+    assert_eq!(by_currency(&metrics, "razz_cash_rake_total"), [Some(rake), Some(play_rake)], "{metrics}");
 
     drop(client);
     assert_eq!(first.terminate(), Some(0));
@@ -78,7 +81,23 @@ async fn chip_metrics_count_only_default_currency(db: &TestDb) {
 
     // Both tables have an open hand, but only the first table's chips count.
     assert_eq!(gauges.await, (2, 3 * 200 - rake));
+    let (_, metrics) = http_request(address, "GET /metrics").await;
+    assert_eq!(by_currency(&metrics, "razz_cash_in_play"), [rake, play_rake].map(|rake| Some(3 * 200 - rake)));
     assert_eq!(second.terminate(), Some(0));
 }
 
-support::on_both_stores!(chip_metrics_count_only_default_currency);
+#[tokio::test(flavor = "multi_thread")]
+async fn only_twenty_currencies_get_a_label() {
+    let db = TestDb::sqlite();
+    let (serve, address) = serve_with_metrics(&db);
+    let mut client = serve.client().await;
+
+    for number in 0..21 {
+        play_raked_hand(&mut client, &format!("0198c0de-0000-7000-8000-{number:012}"), &format!("game-{number}")).await;
+    }
+
+    let (_, metrics) = http_request(address, "GET /metrics").await;
+    assert_eq!(metrics.lines().filter(|line| line.starts_with("razz_cash_rake_total{")).count(), 20, "{metrics}");
+}
+
+support::on_both_stores!(chip_metrics_keep_currencies_apart);

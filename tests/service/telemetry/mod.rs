@@ -1,7 +1,7 @@
 //! Tests the dealer's telemetry: traces, metrics and logs sent to a collector, Prometheus metrics, and log lines.
 
 mod collector_down;
-mod currencies;
+pub mod currencies;
 mod full_pipe;
 mod http;
 mod log_lines;

@@ -19,7 +19,7 @@ use tonic_prost::ProstCodec;
 
 use super::{play_out, seat_and_deal};
 
-const METRIC_NAMES: [&str; 17] = [
+const METRIC_NAMES: [&str; 19] = [
     "rpc_server_call_duration_seconds_bucket",
     "razz_refusals_total",
     "razz_commit_batch_size_bucket",
@@ -34,6 +34,8 @@ const METRIC_NAMES: [&str; 17] = [
     "razz_cache_size_bytes",
     "razz_cache_tables",
     "razz_rake_total",
+    "razz_cash_rake_total",
+    "razz_cash_in_play",
     "razz_stderr_dropped_lines_total",
     "razz_settlements_failed_total",
     "razz_connections_closed_total",

@@ -17,7 +17,7 @@ const TRACE: &str = "0af7651916cd43dd8448eb211c80319c";
 const SPAN: &str = "b7ad6b7169203331";
 
 /// The documented metrics and their units.
-const METRICS: [(&str, &str); 21] = [
+const METRICS: [(&str, &str); 23] = [
     ("rpc.server.call.duration", "s"),
     ("razz.refusals", "{refusal}"),
     ("razz.commit.batch.size", "{command}"),
@@ -31,6 +31,8 @@ const METRICS: [(&str, &str); 21] = [
     ("razz.cache.tables", "{table}"),
     ("razz.stderr.dropped_lines", "{line}"),
     ("razz.rake", "{chip}"),
+    ("razz.cash.rake", "{chip}"),
+    ("razz.cash.in_play", "{chip}"),
     ("razz.play.stopped", "{stop}"),
     ("razz.lease.lapsed", "{lapse}"),
     ("razz.players.seated", "{player}"),

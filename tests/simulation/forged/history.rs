@@ -12,7 +12,7 @@ use razz_dealer::internal::engine::{
     Currency, Level, Micros, PlayerName, Rake, Stakes, Street, TableSettings, Tournament, Viewer,
 };
 use razz_dealer::internal::fairness::{CardSecret, SealingKey};
-use razz_dealer::internal::ledger::{Purpose, TableId, Transfer, TransferKind};
+use razz_dealer::internal::ledger::{Party, Purpose, TableId, Transfer, TransferKind};
 use razz_dealer::internal::world::World;
 use support::{wallet_key, wallet_of};
 
@@ -47,17 +47,27 @@ pub async fn full_history() -> Arc<MemoryStore> {
     leave_in_a_hand(&mut room).await;
     lose_all_chips(&mut room).await;
     cut_decks(&mut room).await;
-    pay_from_house(&mut room, 8, 3).await;
+    for purpose in [Purpose::Bonus, Purpose::Entry, Purpose::Prize, Purpose::Fee] {
+        pay_internally(&mut room, purpose, 8, 3).await;
+    }
     room.store
 }
 
-/// Deposits chips for the house, and pays them to a player as a bonus.
-pub async fn pay_from_house(room: &mut Room, seat: u8, units: i64) {
-    let context = room.context();
-    room.dealer(0).deposit(wallet_key("house"), chips(units), &context).await.expect("a deposit");
-    let bonus = Transfer::for_wallet(&wallet_of(&player(seat)), chips(units), TransferKind::FromHouse(Purpose::Bonus));
-    let context = room.context();
-    room.dealer(0).pay(&bonus, None, &context).await.expect("a bonus");
+/// Funds the payer, and makes a payment between two wallets.
+pub async fn pay_internally(room: &mut Room, purpose: Purpose, seat: u8, units: i64) {
+    let (house, own) = (wallet_key("house"), wallet_of(&player(seat)));
+    let (payer, _) = purpose.parties();
+    let funded = if payer == Party::Player { &own } else { &house };
+    let mut transfers = vec![(funded, TransferKind::Deposit)];
+    if payer == Party::Pool {
+        transfers.push((&house, TransferKind::Paid(Purpose::Guarantee)));
+    }
+    transfers.push((if purpose == Purpose::Guarantee { &house } else { &own }, TransferKind::requested_side(purpose)));
+
+    for (wallet, kind) in transfers {
+        let context = room.context();
+        room.dealer(0).pay(&Transfer::for_wallet(wallet, chips(units), kind), None, &context).await.expect("paid");
+    }
 }
 
 pub async fn history_with_only_cuts() -> Arc<MemoryStore> {

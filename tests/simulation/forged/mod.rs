@@ -96,7 +96,7 @@ impl Forgery {
                     (wallet.tip, wallet.records[index].transfer) = (tip, copied.expect("a record").transfer);
                     // The real databases have no column for the reference or the payee.
                     let row = &mut wallet.records[index].transfer;
-                    (row.reference, row.payee) = (None, None);
+                    (row.reference, row.other_player) = (None, None);
                     if let Some(known) = wallet.requests.values_mut().find(|known| known.seq == sealed.seq) {
                         known.clone_from(&sealed);
                     }

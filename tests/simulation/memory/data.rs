@@ -156,7 +156,7 @@ impl Data {
                 self.check_transfer(moved)?;
                 self.apply_transfer(moved);
             }
-            Commit::HousePayment(sides) => {
+            Commit::InternalPayment(sides) => {
                 sides.iter().try_for_each(|side| self.check_transfer(side))?;
                 sides.iter().for_each(|side| self.apply_transfer(side));
             }
@@ -391,7 +391,9 @@ impl Data {
         wallet.currency = moved.transfer.currency.clone();
         wallet.balance += gain;
         wallet.tip = moved.record.tip();
-        wallet.records.push(StoredTransfer { stored, transfer: Transfer { payee: None, ..moved.transfer.clone() } });
+        wallet
+            .records
+            .push(StoredTransfer { stored, transfer: Transfer { other_player: None, ..moved.transfer.clone() } });
         let Some((id, _)) = moved.transfer.kind.table() else {
             wallet.requests.insert(moved.request.clone(), moved.record.clone());
             *self.deposited.entry(moved.transfer.currency.clone()).or_default() += gain;

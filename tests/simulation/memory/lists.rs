@@ -10,8 +10,9 @@ use razz_dealer::internal::ledger::{HandId, Seq, TableId, TransferKind, WalletKe
 use razz_dealer::internal::record::{Micros, Tip};
 use razz_dealer::internal::store::reports::Books;
 use razz_dealer::internal::store::{
-    HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, PaymentQuery, PlayerTransferQuery, Row, StoreError,
-    StoredTransfer, StoredWallet, TransferCursor, TransferQuery, TransferScope, WalletFilter, WalletLists,
+    CurrencyLists, CurrencyUse, HandEnd, HandQuery, HandWithRecords, ListedTable, LobbyFilter, PaymentQuery,
+    PlayerTransferQuery, Row, StoreError, StoredTransfer, StoredWallet, TransferCursor, TransferQuery, TransferScope,
+    WalletFilter, WalletLists,
 };
 
 use super::data::{HandRow, TableRow};
@@ -164,6 +165,27 @@ impl WalletLists for MemoryStore {
         Ok(page(rows.into_iter().rev(), limit))
     }
 }
+
+#[async_trait]
+impl CurrencyLists for MemoryStore {
+    async fn currency_names(&self) -> Result<Vec<String>, StoreError> {
+        unimplemented!("{NO_CURRENCIES}")
+    }
+
+    async fn currency_uses(&self, _: &[String], _: u32) -> Result<Vec<CurrencyUse>, StoreError> {
+        unimplemented!("{NO_CURRENCIES}")
+    }
+
+    async fn first_table_records(&self, _: &[String], _: u32) -> Result<Vec<(String, Vec<u8>)>, StoreError> {
+        unimplemented!("{NO_CURRENCIES}")
+    }
+
+    async fn chips_in_play(&self) -> Result<Vec<(String, u64)>, StoreError> {
+        unimplemented!("{NO_CURRENCIES}")
+    }
+}
+
+const NO_CURRENCIES: &str = "the simulation declares no currencies, and has no metrics";
 
 impl Data {
     fn payments(&self) -> impl Iterator<Item = &StoredTransfer> {

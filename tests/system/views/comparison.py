@@ -35,7 +35,10 @@ def caller_name(actor):
 
 def transfer_row(transfer):
     kind = "seizure" if transfer["seized"] else transfer["type"].removeprefix("TRANSFER_TYPE_").lower()
-    sign = -1 if kind in ("withdrawal", "seizure", "buy_in") or transfer["paidPlayerId"] else 1
+    pays_room = kind in ("entry", "fee", "correction") and not transfer["payingPlayerId"]
+    pays_guarantee = (kind, transfer["playerId"]) == ("guarantee", "house")
+    is_debit = kind in ("withdrawal", "seizure", "buy_in") or transfer["paidPlayerId"] or pays_room or pays_guarantee
+    sign = -1 if is_debit else 1
     return {
         "player_id": transfer["playerId"],
         "currency": transfer["currency"],
@@ -182,7 +185,8 @@ def compare_reports(database, dealer, currencies):
         for row in dealer.list("ReportService/GetRakeReport", "rows", currency=currency, group_by="RAKE_GROUPING_DAY"):
             rake.append((currency, row["day"], *integers(row, "handCount", "rake")))
         row = dealer.call("ReportService/GetBooks", currency=currency)
-        books.append((currency, int(row["atSeats"]), sum(integers(row, "inWallets", "atSeats", "inHouseWallet"))))
+        total = sum(integers(row, "inWallets", "atSeats", "inHouseWallet", "inPrizePool"))
+        books.append((currency, int(row["atSeats"]), total))
 
     query = "SELECT currency, player_id, count(*), sum(rake) AS rake, sum(net) FROM hand_results GROUP BY 1, 2"
     assert_same_rows(database.tuples(query), results)
@@ -195,7 +199,7 @@ def compare_reports(database, dealer, currencies):
 def compare_past_balances(database, dealer):
     """Compares with statements that end at each player's last change and a microsecond later."""
     balances = database.tuples("""
-        WITH changes AS (SELECT * FROM balance_changes WHERE player_id <> 'house'),
+        WITH changes AS (SELECT * FROM balance_changes WHERE player_id NOT IN ('house', 'prize pool')),
             last AS (SELECT player_id, currency, max(time) AS time FROM changes GROUP BY 1, 2)
         SELECT player_id, currency, until, sum(in_wallet) AS in_wallet, sum(at_seats) AS at_seats
         FROM last JOIN changes USING (player_id, currency),

@@ -80,6 +80,16 @@ def make_payments(dealer):
         dealer.change("WalletService/Deposit", player_id="house", amount=70, currency=currency)
         dealer.change("WalletService/PayFromHouse", amount=30, type="TRANSFER_TYPE_BONUS", reference="week 7", **wallet)
         dealer.change("WalletService/PayFromHouse", amount=40, type="TRANSFER_TYPE_REFUND", **wallet)
+        for call, amount, kind, player in [
+            ("PayIntoPool", 50, "ENTRY", "eve"),
+            ("PayToHouse", 5, "FEE", "eve"),
+            ("PayToHouse", 6, "CORRECTION", "eve"),
+            ("PayIntoPool", 7, "GUARANTEE", "house"),
+            ("PayFromPool", 8, "PRIZE", "eve"),
+            ("PayFromPool", 9, "RETURNED_ENTRY", "eve"),
+        ]:
+            dealer.change(f"WalletService/{call}", amount=amount, type=f"TRANSFER_TYPE_{kind}", player_id=player,
+                          currency=currency)
 
     dealer.command("suspend", "eve", "--reason=fraud")
     dealer.command("seize", "eve", "300", "--reason=fraud", "--request-id=first")

@@ -50,8 +50,9 @@ class KnownRecords(TestCase):
 
     def test_views_know_every_kind_of_transfer(self):
         kinds = field_numbers(re.search(r"oneof kind \{(.*?)\}", MESSAGES["Transfer"], re.DOTALL)[1])
-        # The views name both sides of a payment from the house by its purpose.
-        types = kinds.keys() - {"from_house", "to_player"} | {"bonus", "refund", "seizure"}
+        # The views name both sides of a payment between two wallets by its purpose.
+        purposes = re.findall(r"PURPOSE_(\w+) = [1-9]", (ROOT / "proto/razz/record/v1/table.proto").read_text())
+        types = kinds.keys() - {"from_house", "to_player", "paid", "received"} | {*map(str.lower, purposes), "seizure"}
 
         self.assertCountEqual(played_room().values("SELECT DISTINCT type FROM transfers"), types)
 

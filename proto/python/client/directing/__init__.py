@@ -5,7 +5,7 @@ from .connection import Dealer, add_access_options, connect, expecting
 from .files import read_players, save
 from .guard import GuardedDealer, HandLostError
 from .hand_for_hand import HandForHand, end_own_pause
-from .payments import check_wallets, withdraw_with_seq
+from .payments import check_wallets, describe_currency, payment_key, withdraw_with_seq
 from .places import Places, prizes
 from .records import Records
 from .staff import is_suspended, stop_in_outages
@@ -25,9 +25,11 @@ __all__ = [
     "bots",
     "check_wallets",
     "connect",
+    "describe_currency",
     "end_own_pause",
     "expecting",
     "is_suspended",
+    "payment_key",
     "prizes",
     "read_players",
     "save",

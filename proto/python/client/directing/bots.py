@@ -11,8 +11,8 @@ POLL_SECONDS = 0.05
 NAMES = ["Jürgen", "Big C", "さくら", "Ann", "Ann", *(f"Bot {number}" for number in range(6, 21))]
 # The display name for each player ID.
 PLAYERS = {f"bot-{number}": name for number, name in enumerate(NAMES, 1)}
-# The wallets that make no room live: the house's, and those of this demo and of the commands `bots` and `load`.
-NOT_A_PERSON = re.compile(r"house|bot-\w+|[0-9a-f]{16}-\d+-\d+")
+# The wallets that make no room live: the room's own, and those of this demo and of the commands `bots` and `load`.
+NOT_A_PERSON = re.compile(r"house|prize pool|bot-\w+|[0-9a-f]{16}-\d+-\d+")
 
 
 def refuse_live_room(dealer: razz.Client, currency: str) -> None:
@@ -30,7 +30,7 @@ def refuse_live_room(dealer: razz.Client, currency: str) -> None:
     for wallet in dealer.each.list_wallets(all_currencies=True):
         if not NOT_A_PERSON.fullmatch(wallet.player_id):
             raise ValueError(f"This dealer has access control, and players such as {wallet.player_id!r}. The demo "
-                             "would create chips in the default currency, and its records can never be deleted. Use "
+                             "would create cash for its bots, and its records can never be deleted. Use "
                              "`razz-dealer sandbox`, or pass --allow-live-room.")
 
 

@@ -17,7 +17,7 @@ import grpc
 from google.protobuf.message import Message
 
 from ...log_entry_pb2 import WatchLogResponse
-from ...wallet_service_pb2 import DepositRequest, WithdrawRequest
+from ...wallet_service_pb2 import DepositRequest, PayFromHouseRequest, PayFromPoolRequest
 from ..address import Address, list_addresses, parse_address
 from ..calls import M
 from ..errors import RazzError
@@ -26,8 +26,10 @@ from ..proxy import SCHEME
 from ..reasons import Reason
 from ..retry import FIRST_DELAY, MAX_DELAY, TRANSIENT
 from ..text_files import read_pem, read_text
+from ..withdrawal import DebitRequest
 
 T = TypeVar("T")
+PaymentRequest = DebitRequest | DepositRequest | PayFromHouseRequest | PayFromPoolRequest
 ATTEMPT_SECONDS = 10
 # The pause before a loop reads the dealer's state again, or reopens the feed.
 POLL_SECONDS = 0.2
@@ -153,7 +155,7 @@ class TournamentDealer(Dealer):
             except RazzError as error:
                 if error.reason != "REQUEST_ID_REUSED":
                     raise
-                if isinstance(request, DepositRequest | WithdrawRequest) and self._is_paid(request, error):
+                if isinstance(request, PaymentRequest) and self._is_paid(request, error):
                     print(f"Another cashier has made the payment {key} of {request.player_id}", file=sys.stderr)
                     return response()
 
@@ -161,12 +163,12 @@ class TournamentDealer(Dealer):
             request = copy(request)
             request.request_id = f"{key}~{next(suffixes)}"
 
-    def _is_paid(self, request: DepositRequest | WithdrawRequest, error: RazzError) -> bool:
+    def _is_paid(self, request: PaymentRequest, error: RazzError) -> bool:
         """Returns whether the payment that already uses this key has the same amount.
 
         Raises `error` if that payment is the tournament's own.
         """
-        signed_amount = request.amount if isinstance(request, DepositRequest) else -request.amount
+        signed_amount = -request.amount if isinstance(request, DebitRequest) else request.amount
         for transfer in self.each.list_transfers(player_id=request.player_id, currency=request.currency):
             is_foreign = not transfer.table_id and not transfer.reference.startswith(self.reference_prefix)
             if is_foreign and transfer.request_id == request.request_id:

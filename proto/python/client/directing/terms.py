@@ -11,7 +11,7 @@ MAX_LEVELS = 200
 @dataclass(frozen=True)
 class Terms:
     fee: int
-    """The entry fee for each player, in the default currency."""
+    """What each player pays into the prizes."""
     chips: int
     """The starting stack, in the currency of the tournament."""
     levels: list[int | None]
@@ -29,7 +29,7 @@ class Terms:
     def add_options(self, parser: argparse.ArgumentParser) -> None:
         """Adds the command-line options for the terms, with this object's values as the defaults."""
         group = parser.add_argument_group("terms", f"Default: {self}")
-        group.add_argument("--fee", type=whole, help="what each player pays, in the default currency")
+        group.add_argument("--fee", type=whole, help="what each player pays into the prizes")
         group.add_argument("--chips", type=whole, help="the starting stack")
         group.add_argument("--levels", type=small_bets, help="for each level a small bet, or `break`")
         group.add_argument("--prizes", type=percentages, help="percent of the fees, for each place")

@@ -97,6 +97,11 @@ impl ReportAnswers {
                     "`ListBalances` would answer with other chips{currency} than the records give, first for {player:?}"
                 ));
             }
+            if balances.total.in_prize_pool != 0 {
+                differences.push(format!(
+                    "`ListBalances` would answer with another prize pool{currency} than the records give"
+                ));
+            }
         }
         differences
     }

@@ -1,4 +1,4 @@
-//! Checks that no player bought in, sat in, was dealt in at a cash table or made a blocked withdrawal while suspended.
+//! Checks that no player bought in, sat in, was dealt in at a cash table or made a forbidden payment while suspended.
 //!
 //! Staff records are not in the signed log, so only times say whether a record lies inside a suspension. A stalled
 //! dealer can commit a record after the suspension has ended, and a clock that is set back can put the two in the wrong
@@ -21,7 +21,6 @@ use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
 const MAX_UNRECORDED_ERROR: u64 = 3_600_000_000;
 
 const DEALT_IN: &str = "was dealt in";
-const WITHDREW: &str = "withdrew chips";
 
 const INNOCENT_CAUSE: &str = "A stalled dealer or a clock that was set back can cause this";
 
@@ -60,7 +59,7 @@ impl PlayerRecord {
     }
 
     fn warning_kind(&self) -> WarningKind {
-        if self.verb == WITHDREW { WarningKind::WithdrawalInSuspension } else { WarningKind::PlayInSuspension }
+        if self.check.is_withdrawal() { WarningKind::WithdrawalInSuspension } else { WarningKind::PlayInSuspension }
     }
 
     fn verdict(&self, kind: StaffKind, last_table_record: Option<Vec<u8>>) -> SuspensionVerdict {
@@ -112,7 +111,7 @@ impl Exclusions {
     }
 
     /// Like `note_table_record`, for a wallet's record.
-    pub fn note_withdrawal(
+    pub fn note_payment(
         &mut self,
         staff: Option<&StaffHistory>,
         at: &FindingLocation,
@@ -125,7 +124,7 @@ impl Exclusions {
             staff,
             PlayerRecord {
                 at: at.clone(),
-                verb: WITHDREW,
+                verb: if record.transfer.kind == TransferKind::Withdrawal { "withdrew chips" } else { "paid chips" },
                 check,
                 signed_at,
                 stored_at,
@@ -255,7 +254,7 @@ async fn is_tournament_move(inputs: &Inputs<'_>, entry: &PlayerRecord) -> Result
     let newest_first = TransferQuery { oldest_first: false, ..TransferQuery::all(wallet) };
     while let Some(previous) = inputs.store.transfers(&newest_first, Some(seq), 1).await?.pop() {
         seq = previous.stored.record.seq;
-        if matches!(previous.transfer.kind, TransferKind::Deposit | TransferKind::FromHouse(_)) {
+        if matches!(previous.transfer.kind, TransferKind::Deposit | TransferKind::Received(_)) {
             continue;
         }
         let Some((table, seq)) = previous.transfer.kind.table() else { break };

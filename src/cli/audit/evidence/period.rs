@@ -44,6 +44,9 @@ pub(super) async fn select_hands(
 
     if selection.hands.is_empty() && selection.unknown_count == 0 {
         source.refuse_unknown_table(args.table).await?;
+        if args.currency.is_some() {
+            source.select_currency(args.currency.as_ref()).await?;
+        }
         source.warn_of_unknown_players([args.player.as_ref(), args.as_player.as_ref()]).await;
     }
 

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use self::period::{Bound, parse_bound};
 use super::output::{HandFolder, Output};
 use super::source::{HandSource, SourceArgs};
-use crate::cli::args::currencies::CurrenciesInUse;
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::database::Mode;
 use crate::cli::args::times::Time;
 use crate::cli::args::{parse_currency, parse_player, parse_table, zone};
@@ -38,7 +38,7 @@ fpdb-3 imports only the limits that it knows, with these small bets in chips: 2,
 Hands are exported in the order in which they ended. Open hands are left out. The phh and pokerstars formats also leave
 out voided hands, whose number is reported on standard error.
 
-An export covers one currency: the one given with --currency, the currency of --table, or else the default currency.
+An export covers one currency: the one given with --currency, the currency of --table, or else the same one as a report.
 With --all-currencies it covers all of them, and CSV gets a final `currency` column. The other formats state the
 currency in each hand, unless it is the default.
 
@@ -53,8 +53,8 @@ it is complete, so an interrupted export leaves no file. Only a crash or SIGKILL
 delete. A hand that is damaged, or whose deck key is missing, is skipped. Standard error names up to 80 such hands,
 and gives their number and the first cause.
 
-Exit codes: 0 all hands were written, 2 wrong usage, no such table, the file already exists, or a hand cannot be read,
-3 the service or the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
+Exit codes: 0 all hands were written, 2 wrong usage, no such table or currency, the file exists, or a hand cannot be
+read, 3 the service or the database is unavailable, or the disk is full, 130 SIGINT, 143 SIGTERM.")]
 pub struct ExportArgs {
     #[command(flatten)]
     source: SourceArgs,
@@ -78,7 +78,8 @@ pub struct ExportArgs {
     /// Export only hands that began before this time.
     #[arg(long, value_name = "TIME", value_parser = parse_bound)]
     until: Option<Bound>,
-    /// Export only hands in this currency. Defaults to the currency of --table, or else to the default currency.
+    /// Export only hands in this currency. Defaults to the currency of --table, or else to the default one if the
+    /// room uses that, or else to the room's only cash currency.
     #[arg(long, value_name = "CURRENCY", value_parser = parse_currency)]
     pub currency: Option<Currency>,
     /// Export hands in all currencies.
@@ -96,16 +97,6 @@ pub struct ExportArgs {
 }
 
 impl ExportArgs {
-    /// Returns the name given with `--currency`, or an empty string if there is none.
-    fn currency_name(&self) -> &str {
-        self.currency.as_ref().map_or("", Currency::as_str)
-    }
-
-    /// Whether no option chooses a currency, so that the user may not know that the named ones are left out.
-    fn may_omit_currencies(&self) -> bool {
-        self.currency.is_none() && !self.all_currencies && self.table.is_none()
-    }
-
     /// Whether each hand is written to a separate file in a folder.
     fn is_folder(&self) -> bool {
         self.format == Format::Phh && self.out.is_dir()
@@ -160,7 +151,14 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     outcome
 }
 
-async fn export(args: &ExportArgs, source: &HandSource, request: pb::ExportHandsRequest) -> anyhow::Result<u8> {
+async fn export(args: &ExportArgs, source: &HandSource, mut request: pb::ExportHandsRequest) -> anyhow::Result<u8> {
+    let currency = if args.all_currencies || args.table.is_some() && args.currency.is_none() {
+        SelectedCurrency::unchecked(String::new())
+    } else {
+        source.select_currency(args.currency.as_ref()).await?
+    };
+    currency.name.clone_into(&mut request.filter.get_or_insert_default().currency);
+
     let mut output = args.open_output()?;
     let mut counts = Counts::default();
     let mut histories = source.client.histories.clone();
@@ -199,12 +197,8 @@ async fn export(args: &ExportArgs, source: &HandSource, request: pb::ExportHands
         source.refuse_unknown_table(args.table).await?;
     }
     source.warn_of_unknown_players([args.player.as_ref(), args.as_player.as_ref()]).await;
-    if args.may_omit_currencies()
-        && let Ok(response) = source.call(CurrenciesInUse::request()).await
-    {
-        CurrenciesInUse::from_response(response).warn_if_omitted();
-    }
-    finish_export(output, counts, args)
+    currency.warn_of_others(counts == Counts::default());
+    finish_export(output, counts, args, &currency.name)
 }
 
 fn build_request(args: &ExportArgs) -> anyhow::Result<pb::ExportHandsRequest> {
@@ -216,7 +210,7 @@ fn build_request(args: &ExportArgs) -> anyhow::Result<pb::ExportHandsRequest> {
         table_id: text(args.table.as_ref().map(|id| id as &dyn ToString)),
         start_time,
         end_time,
-        currency: args.currency_name().to_owned(),
+        currency: String::new(),
         all_currencies: args.all_currencies,
     };
     Ok(pb::ExportHandsRequest {
@@ -241,7 +235,7 @@ impl Counts {
     }
 }
 
-fn finish_export(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::Result<u8> {
+fn finish_export(output: Output, counts: Counts, args: &ExportArgs, currency: &str) -> anyhow::Result<u8> {
     let Counts { written, voided, damaged } = counts;
     if voided > 0 {
         let hands = if voided == 1 { "hand is" } else { "hands are" };
@@ -254,7 +248,7 @@ fn finish_export(output: Output, counts: Counts, args: &ExportArgs) -> anyhow::R
     if !matches!(output, Output::Stream(_)) {
         output.publish()?;
         let path = args.out.to_string_lossy();
-        let currency = match args.currency_name() {
+        let currency = match currency {
             "" => String::new(),
             name => format!(" of the currency {name}"),
         };

@@ -7,18 +7,19 @@ use anyhow::{Context, bail};
 use jiff::tz::TimeZone;
 
 use crate::audit::ReplayedBooks;
-use crate::cli::args::currencies::describe_currencies;
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::{parse_currency, zone};
 use crate::cli::output::{advise, warn, warn_if_capped};
+use crate::client::RoomCurrencies;
 use crate::engine::Currency;
 use crate::grpc;
 use crate::lists::books::BOOKS;
 use crate::lists::{csv_header, csv_row, has_capped_sum};
 use crate::os::files::{self, AtomicFile};
 use crate::record::Micros;
-use crate::reports::{self, Coverage, Finality, PeriodBooks, ReadTime};
-use crate::store::Store;
+use crate::reports::{self, Catalogue, Coverage, Finality, PeriodBooks, ReadTime};
+use crate::store::{Store, StoreError};
 use crate::text::escape_for_terminal;
 use crate::world::World;
 
@@ -41,7 +42,8 @@ pub(super) struct BooksArgs {
     /// With --books, the time zone for times and dates, such as Europe/Berlin. The default is this machine's.
     #[arg(long, value_name = "ZONE", requires = "books", value_parser = zone::parse)]
     time_zone: Option<TimeZone>,
-    /// With --books, the currency. If omitted, the default currency is used.
+    /// With --books, the currency. If omitted, it is the default one if the room uses that, or else the room's only
+    /// cash currency.
     #[arg(long, value_name = "CURRENCY", requires = "books", value_parser = parse_currency)]
     currency: Option<Currency>,
     /// With --books, write a row for each day.
@@ -60,7 +62,8 @@ pub(super) struct BooksFile {
     /// The file's description in messages.
     name: String,
     period: Period,
-    currency: Currency,
+    /// The value of `--currency`.
+    given: Option<Currency>,
     is_by_day: bool,
 }
 
@@ -87,15 +90,29 @@ impl BooksArgs {
         AtomicFile::create(&path, files::PRIVATE_MODE)
             .with_context(|| format!("{name} cannot be created (choose a new name in a writable folder)"))?;
 
-        let currency = self.currency.clone().unwrap_or_default();
-        Ok(Some(BooksFile { path, name, period, currency, is_by_day: self.by.is_some() }))
+        Ok(Some(BooksFile { path, name, period, given: self.currency.clone(), is_by_day: self.by.is_some() }))
     }
+}
+
+/// Returns the room's currencies as `ListCurrencies` would, and those of its tournaments.
+pub(super) async fn read_currencies(store: &dyn Store) -> Result<(RoomCurrencies, Vec<Currency>), StoreError> {
+    let all = Catalogue::default().list_all(store.parts().currencies).await?;
+    let (tournaments, cash): (Vec<_>, Vec<_>) = all.into_iter().partition(|found| found.is_tournament);
+    let room = RoomCurrencies {
+        cash: cash.iter().map(grpc::currency_to_proto).collect(),
+        tournament_count: tournaments.len().try_into().unwrap_or(i64::MAX),
+    };
+    Ok((room, tournaments.into_iter().map(|found| found.currency).collect()))
 }
 
 impl BooksFile {
     /// Creates empty books, or fails if the period is not final. Call this before the audit reads anything, because the
     /// audit may not see later commits.
-    pub async fn begin(&self, store: &dyn Store) -> anyhow::Result<ReplayedBooks> {
+    pub async fn begin(&self, store: &dyn Store) -> anyhow::Result<(ReplayedBooks, SelectedCurrency)> {
+        let (room, tournaments) = read_currencies(store).await?;
+        let is_tournament = self.given.as_ref().is_some_and(|given| tournaments.contains(given));
+        let selected = SelectedCurrency::select(self.given.as_ref(), room, is_tournament)?;
+
         let own_time = Micros(World::system().now());
         let replayed = store.parts().reports.last_replayed_commit().await?;
         let read_at = ReadTime { now: store.now().map_or(own_time, |now| now.min(own_time)), replayed };
@@ -105,7 +122,9 @@ impl BooksFile {
         let books = PeriodBooks::with_read_time(reports::Period::new(start, end), zone, read_at);
 
         let remedy = match books.total().finality {
-            Finality::Final => return Ok(ReplayedBooks::new(self.currency.clone(), books)),
+            Finality::Final => {
+                return Ok((ReplayedBooks::new(Currency::new(&selected.name).unwrap_or_default(), books), selected));
+            }
             Finality::TooRecent => "choose a period that ended at least 5 minutes ago",
             Finality::StandbyBehind => {
                 "this standby has not replayed a commit from 5 minutes after that. Wait, or check the primary"
@@ -115,14 +134,9 @@ impl BooksFile {
     }
 
     /// Writes the file if the check has passed. Otherwise the replay may have lacked records, or included false ones.
-    /// `totals` has the chips in each named currency.
-    pub fn finish(
-        &self,
-        books: ReplayedBooks,
-        has_passed: bool,
-        totals: &BTreeMap<String, i128>,
-    ) -> anyhow::Result<()> {
-        let BooksFile { path, name, period, currency, .. } = self;
+    pub fn finish(&self, books: ReplayedBooks, selected: &SelectedCurrency, has_passed: bool) -> anyhow::Result<()> {
+        let BooksFile { path, name, period, .. } = self;
+        let currency = &Currency::new(&selected.name).unwrap_or_default();
         if !has_passed {
             warn(&format!("{name} was not written, because the check has not passed"));
             return Ok(());
@@ -139,11 +153,11 @@ impl BooksFile {
         let file = AtomicFile::with_contents(path, files::PRIVATE_MODE, csv.as_bytes());
         file.and_then(AtomicFile::publish).with_context(|| format!("{name} cannot be written"))?;
 
-        let others = describe_currencies(totals.keys().map(String::as_str).filter(|other| *other != currency.as_str()));
+        let others = selected.room.describe(|other| other != selected.name);
         let currency = if currency.is_default() { "the default currency" } else { currency.as_str() };
         advise(&format!("{name} has the books {period}, in {currency} only"));
         if rows.iter().all(|row| row.opening.total() == 0 && row.movements.deposits == 0) {
-            let others = others.map_or_default(|names| format!(". The room uses {names}"));
+            let others = others.map_or_default(|names| format!(". The room also uses {names}"));
             warn(&format!("{currency} had no chips in the period: check --currency{others}"));
         }
         if unreadable > 0 {

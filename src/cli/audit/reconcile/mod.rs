@@ -52,14 +52,15 @@ Checks that:
 - every finished hand, table record and transfer is in the log exactly once, and the log contains nothing else,
 - with --verifier-key, or the keys of the service, the stored checkpoint has no false signature,
 - the reports, and the dealer's answers about books, balances, payments and hands, match the records,
-- the suspensions follow from their cases, and no suspended player bought in, sat in or made a blocked withdrawal,
+- the suspensions follow from their cases, and no suspended player bought in, sat in or made a forbidden payment,
 - no hand was dealt well inside a stop of play, which is only a warning,
 - with the deck keys, every deck opens and matches its commitment, and no seed was used twice,
 - the schema has the expected tables, columns, keys and conditions, and the rows agree with it,
 - with --state, no staff record or stored time has changed, nothing was added to the books of an audited time, and the
   deck keys still open every deck that opened before.
 Each finding is printed on one line. The summary lists what was not checked. The database is not modified.
-The chip total in the last line covers the default currency. Each other currency gets a separate line.
+The chip total in the last line covers the default currency, or the only cash currency of a room without it. Each
+named cash currency gets a separate line, and all tournaments share one. JSON has every currency.
 
 The owner of the database can rewrite the records and the log together. --checkpoint detects such a rewrite. So does
 --state, if the rewritten records are older than the last check.
@@ -253,11 +254,13 @@ async fn check_database(
         if let Some(file) = &books_file {
             books = Some(file.begin(&*store).await?);
         }
-        check_store(&*store, args, &url, &scope, saved, books.as_ref(), &mut outcome).await
+        check_store(&*store, args, &url, &scope, saved, books.as_ref().map(|(books, _)| books), &mut outcome).await
     };
     let result = Box::pin(check).await;
     if result.is_err() {
         Box::pin(unfinished::add_schema_findings(&*store, &mut outcome)).await;
+    } else if outcome.needs_currencies(args) {
+        outcome.room = Box::pin(books::read_currencies(&*store)).await.ok().map(|(room, _)| room);
     }
     store.close().await;
 
@@ -284,8 +287,8 @@ async fn check_database(
         external.ensure_check_can_pass(&outcome.summary, cause)?;
     }
 
-    if let Some((file, books)) = books_file.zip(books) {
-        file.finish(books, outcome.findings.is_empty(), &outcome.currencies)?;
+    if let Some((file, (books, currency))) = books_file.zip(books) {
+        file.finish(books, &currency, outcome.findings.is_empty())?;
     }
     Ok(outcome.serious_warnings.report(code))
 }

@@ -15,6 +15,7 @@ use crate::audit::state::{
 use crate::audit::{Extent, Report, SEED_DAYS, is_about_schema};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{warn, warn_if_capped};
+use crate::client::RoomCurrencies;
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
 use crate::telemetry::mark_for_stdout;
@@ -44,6 +45,8 @@ pub(super) struct CheckOutcome {
     pub chips: i128,
     /// The total chips in each currency other than the default.
     pub currencies: BTreeMap<String, i128>,
+    /// Which currencies are cash. Without it, the summary lists all of them.
+    pub room: Option<RoomCurrencies>,
     /// The results of earlier runs. Set only with `--state`.
     pub earlier: Option<EarlierRuns>,
     /// The acknowledged findings. They are not included in `findings`, and do not fail the run.
@@ -269,19 +272,42 @@ impl CheckOutcome {
         if let Some(scripted @ 1..) = coverage.scripted_hand_count {
             say!("not random: {} with a scripted deck", pluralise(scripted, "hand"));
         }
-        if self.chips == 0 && !self.currencies.is_empty() {
-            say!("the last line counts only the default currency, so it leaves out these chips:");
-        }
-        for (currency, chips) in &self.currencies {
-            say!("currency {}: {chips} chips", escape_for_terminal(currency));
-        }
+        let chips = self.print_currencies();
 
         // Scripts parse the totals line, and expect it to be the last line of output.
         let pb::ReconcileSummary { table_count, hand_count, wallet_count, finding_count, .. } = self.summary;
         let records = i64::try_from(self.records).unwrap_or(i64::MAX);
         let counts = [(table_count, "table"), (hand_count, "hand"), (wallet_count, "wallet"), (records, "record")];
         let counts = counts.map(|(number, name)| pluralise(number, name)).join(", ");
-        say!("{counts}, {} chips: {}", self.chips, pluralise(finding_count, "finding"));
+        say!("{counts}, {chips} chips: {}", pluralise(finding_count, "finding"));
+    }
+
+    /// Whether the summary is better if `room` is set.
+    pub fn needs_currencies(&self, args: &ReconcileArgs) -> bool {
+        !args.json && args.table.is_none() && !self.currencies.is_empty()
+    }
+
+    /// Prints the chips in the named currencies, and returns those that the last line counts.
+    fn print_currencies(&self) -> i128 {
+        let implied = self.room.as_ref().and_then(RoomCurrencies::implied).filter(|_| self.chips == 0);
+        let counted = implied.and_then(|name| self.currencies.get_key_value(name));
+        if counted.is_none() && self.chips == 0 && !self.currencies.is_empty() {
+            say!("the last line counts only the default currency, so it leaves out these chips:");
+        }
+
+        // A currency that does not balance is named in its finding.
+        let is_cash = |name: &str| self.room.as_ref().is_none_or(|room| room.is_cash(name));
+        let (cash, tournaments): (Vec<_>, Vec<_>) = self.currencies.iter().partition(|(name, _)| is_cash(name));
+        for (currency, chips) in cash {
+            say!("currency {}: {chips} chips", escape_for_terminal(currency));
+        }
+        if !tournaments.is_empty() {
+            say!("currencies of tournaments: {}, whose chips --json lists", tournaments.len());
+        }
+
+        let Some((currency, chips)) = counted else { return self.chips };
+        say!("the last line counts the chips in {}", escape_for_terminal(currency));
+        *chips
     }
 
     fn summary_json(&self, not_checked: &[String]) -> serde_json::Value {

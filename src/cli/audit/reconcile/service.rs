@@ -8,7 +8,7 @@ use super::outcome::CheckOutcome;
 use super::unfinished::explain_failure;
 use crate::audit::state::ReportedWarnings;
 use crate::cli::progress::ProgressMeter;
-use crate::client::{self, Address, Client};
+use crate::client::{self, Address, Call, Client, RoomCurrencies};
 use crate::pb;
 
 pub(super) async fn check_via_service(
@@ -45,6 +45,9 @@ pub(super) async fn check_via_service(
     let chips = summary.total_chips.into();
     let has_opened_deck = summary.coverage.is_some_and(|coverage| coverage.opened_deck_count > 0);
     let mut outcome = CheckOutcome { summary, has_opened_deck, chips, ..outcome };
+    if outcome.needs_currencies(args) {
+        outcome.room = RoomCurrencies::read("", |request| request.send(client.clone())).await.ok();
+    }
     outcome.select_serious_warnings(args, &ReportedWarnings::new());
     let code = outcome.print_summary(args, checkpoints, check_decks);
     outcome.ensure_keys_fit(check_decks)?;

@@ -2,7 +2,7 @@
 
 use super::current_books;
 use super::finality::{check_finality, page_check};
-use super::scope::{SCAN_TIMEOUT, ScopeArgs};
+use super::scope::{SCAN_TIMEOUT, ScopeArgs, report_layout};
 use crate::cli::args::{parse_player, zone};
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
@@ -49,7 +49,7 @@ impl BooksArgs {
         let format = self.scope.list.format();
         // In text, a single row would only repeat the totals.
         if format == Format::Text && self.by.is_none() {
-            layout.print_totals(format, pages.service).await;
+            layout.print_totals(format);
             return Ok(layout.exit_code());
         }
         layout.print(format, columns, pages, check_page).await
@@ -64,11 +64,12 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
 
     let period = scope.period()?;
     let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetPeriodBooksRequest {
         start_time,
         end_time,
-        currency: scope.currency.name().to_owned(),
+        currency: selected.name.clone(),
         by_day: args.by.is_some(),
         time_zone: zone::name(&period.zone).to_owned(),
         ..Default::default()
@@ -79,12 +80,11 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
     if opening.total == 0 && total.deposits == 0 {
         let hint = "this currency had no chips in the period";
-        explain_empty_result(&service, Some(scope.currency.name()), &[], Some(hint)).await;
+        explain_empty_result(&service, Some(&selected), &[], Some(hint)).await;
     }
 
     let mark = check_finality(total.provisional, total.standby_behind);
-    let layout = scope
-        .list_layout(&format!("Books{mark}"), &period, report.coverage)
+    let layout = report_layout(&format!("Books{mark}"), &selected, &period, report.coverage)
         .with_note(Some(books::OWED_NOTE))
         .with_json_field("provisional", total.provisional)
         .with_total("opening_total", "Opening chips", opening.total)
@@ -92,6 +92,7 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         .with_total("opening_at_seats", "  at seats and in pots", opening.at_seats)
         .with_total("opening_uncollected_rake", "  in uncollected rake", opening.uncollected_rake)
         .with_total("opening_in_house_wallet", "  in the wallet of the house", opening.in_house_wallet)
+        .with_rare_total("opening_in_prize_pool", "  in the prize pool", opening.in_prize_pool)
         .with_total("deposits", "plus deposits", total.deposits)
         .with_total("withdrawals", "less withdrawals and seizures", total.withdrawals)
         .with_total("closing_total", "Closing chips", closing.total)
@@ -99,14 +100,17 @@ pub(super) async fn report_books(args: &BooksArgs) -> anyhow::Result<u8> {
         .with_total("closing_at_seats", "  at seats and in pots", closing.at_seats)
         .with_total("closing_uncollected_rake", "  in uncollected rake", closing.uncollected_rake)
         .with_total("closing_in_house_wallet", "  in the wallet of the house", closing.in_house_wallet)
+        .with_rare_total("closing_in_prize_pool", "  in the prize pool", closing.in_prize_pool)
         .with_total("rake", "Rake in the period", total.rake)
         .with_total("bonuses", "Bonuses from the house", total.bonuses)
         .with_total("refunds", "Refunds from the house", total.refunds)
-        .with_total(
-            "owed_to_players",
-            "Owed to players at the end",
-            closing.in_wallets.saturating_add(closing.at_seats),
-        );
+        .with_rare_total("fees", "Fees to the house", total.fees)
+        .with_rare_total("corrections", "Corrections to the house", total.corrections)
+        .with_rare_total("entries", "Entries into the prize pool", total.entries)
+        .with_rare_total("guarantees", "Guarantees into the prize pool", total.guarantees)
+        .with_rare_total("prizes", "Prizes from the prize pool", total.prizes)
+        .with_rare_total("returned_entries", "Entries returned by the prize pool", total.returned_entries)
+        .with_total("owed_to_players", "Owed to players at the end", books::owed_to_players(closing));
     args.print(layout, books::BOOKS, pages, page_check(&total, |row| row.provisional)).await
 }
 
@@ -114,12 +118,13 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
     let scope = &args.scope;
     let period = scope.period()?;
     let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetStatementRequest {
         player_id: player.to_string(),
         start_time,
         end_time,
-        currency: scope.currency.name().to_owned(),
+        currency: selected.name.clone(),
         by_day: args.by.is_some(),
         time_zone: zone::name(&period.zone).to_owned(),
         ..Default::default()
@@ -128,15 +133,14 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
 
     let total = report.total.unwrap_or_default();
     let [opening, closing] = [total.opening, total.closing].map(Option::unwrap_or_default);
-    if opening.total == 0 && [total.deposits, total.bonuses, total.refunds] == [0; 3] {
+    if books::is_empty_statement(&total) {
         let hint =
             "this player had no chips in the period: check the spelling of the ID (case matters), and --currency";
-        explain_empty_result(&service, Some(scope.currency.name()), &[player.to_string()], Some(hint)).await;
+        explain_empty_result(&service, Some(&selected), &[player.to_string()], Some(hint)).await;
     }
 
     let mark = check_finality(total.provisional, total.standby_behind);
-    let layout = scope
-        .list_layout(&format!("Statement of {player}{mark}"), &period, report.coverage)
+    let layout = report_layout(&format!("Statement of {player}{mark}"), &selected, &period, report.coverage)
         .with_note(Some(books::STATEMENT_NOTE))
         .with_json_field("provisional", total.provisional)
         .with_json_field("player_id", player.as_str())
@@ -147,6 +151,11 @@ pub(super) async fn report_statement(StatementArgs { player, args }: &StatementA
         .with_total("withdrawals", "less withdrawals and seizures", total.withdrawals)
         .with_total("bonuses", "plus bonuses", total.bonuses)
         .with_total("refunds", "plus refunds", total.refunds)
+        .with_rare_total("entries", "less entries", total.entries)
+        .with_rare_total("returned_entries", "plus returned entries", total.returned_entries)
+        .with_rare_total("prizes", "plus prizes", total.prizes)
+        .with_rare_total("fees", "less fees", total.fees)
+        .with_rare_total("corrections", "less corrections", total.corrections)
         .with_total("result", "plus the result of hands", total.result)
         .with_total("closing_total", "Closing chips", closing.total)
         .with_total("closing_in_wallets", "  in the wallet", closing.in_wallets)

@@ -38,8 +38,9 @@ IANA name, the command prints a warning and uses UTC. Text and JSON output state
 --time-zone, the zone is printed to standard error if that is a terminal.
 
 Totals cover the whole period even with --limit, and a note on standard error reports any omitted rows. Tables are shown
-by name, followed by the ID if another table in the list has the same name. An unknown player or currency gives an empty
-result and a hint. If the service is busy or the connection fails, a call is retried 3 times.
+by name, followed by the ID if another table in the list has the same name. An unknown player gives an empty result and
+a hint. A currency that the room has never used is refused, and so is a missing --currency if the room has several cash
+currencies but not the default one. If the service is busy or the connection fails, a call is retried 3 times.
 
 Exit codes:
 * 0: the output is complete, even if it is empty, lists suspects, or was cut short by --limit or by `head`.
@@ -73,10 +74,11 @@ whole period.")]
 A reported loss may have begun up to 24 hours before the period.
 The report does not detect losses over 12 hands or fewer, or losses that look like normal play.")]
     QuickLosses(scope::ScopeArgs),
-    /// Show the chips in wallets, at seats, in rake and with the house, now or at the start and end of a period.
+    /// Show the chips in wallets, at seats, in rake, with the house and in the prize pool, now or for a period.
     #[command(after_help = "\
 Without a period or --by, this compares deposits minus withdrawals with the stored balances, and exits with 1 if they
-differ. Without --currency, it checks every currency, but CSV and JSON have the figures of only the default one.
+differ. Without --currency, it checks every currency. Text lists the cash currencies, and any other that differs. CSV
+and JSON have the figures of the same currency as other reports, or a row for each currency if those need --currency.
 
 With a period or --by, it sums the transfers and hands of one currency, which always balance. The columns after Closing
 are its parts.
@@ -86,7 +88,7 @@ database is behind.")]
     Books(books::BooksArgs),
     /// Show a player's opening chips, payments, result and closing chips.
     Statement(books::StatementArgs),
-    /// List every player's chips at a past time. They add up to what the books owe the players.
+    /// List every player's chips at a past time. With the prize pool, they are what the books owe the players.
     Balances(balances::BalancesArgs),
     /// Discard the stored reports, so that the service rebuilds them from the signed log.
     #[command(after_help = "\

@@ -1,6 +1,7 @@
 //! Reports on individual players: `report results`, `report sessions` and `report pair`.
 
-use super::scope::{SCAN_TIMEOUT, ScopeArgs};
+use super::scope::{SCAN_TIMEOUT, ScopeArgs, report_layout};
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::parse_player;
 use crate::cli::office::names::resolve_table_id;
 use crate::engine::PlayerId;
@@ -23,15 +24,15 @@ pub(in crate::cli) struct SessionsArgs {
 pub(super) async fn report_sessions(SessionsArgs { player, scope }: &SessionsArgs) -> anyhow::Result<u8> {
     let period = scope.period()?;
     let service = scope.service.connect().await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
     let player_id = player.to_string();
-    let currency = scope.currency.name().to_owned();
+    let currency = selected.name.clone();
     let request = pb::ListSessionsRequest { player_id, start_time, end_time, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
 
     let has_period = period.from.is_some() || period.until.is_some();
-    let layout = scope
-        .list_layout(&format!("Sessions of {player}"), &period, report.coverage)
+    let layout = report_layout(&format!("Sessions of {player}"), &selected, &period, report.coverage)
         .with_note(has_period.then_some(WHOLE_SESSIONS_NOTE))
         .with_player_hints(&[player]);
     layout.print(scope.list.format(), reports::SESSIONS, pages, Ok).await
@@ -56,20 +57,20 @@ pub(super) async fn report_pair(PairArgs { player, other, scope }: &PairArgs) ->
 
     let period = scope.period()?;
     let service = scope.service.connect().await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetPairReportRequest {
         player_id: player.to_string(),
         other_player_id: other.to_string(),
         start_time,
         end_time,
-        currency: scope.currency.name().to_owned(),
+        currency: selected.name.clone(),
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.hand_limit()).await?;
 
     let pair = report.pair.unwrap_or_default();
-    let layout = scope
-        .list_layout(&format!("Hands of {player} and {other}"), &period, report.coverage)
+    let layout = report_layout(&format!("Hands of {player} and {other}"), &selected, &period, report.coverage)
         .with_player_hints(&[player, other])
         .with_json_field("player_id", pair.player_id)
         .with_json_field("other_player_id", pair.other_player_id)
@@ -95,20 +96,24 @@ pub(super) async fn report_results(ResultsArgs { table, scope }: &ResultsArgs) -
     let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
     let [start_time, end_time] = period.bounds();
 
-    let currency = scope.currency.name();
+    // A table has its own currency, which the response names.
+    let mut selected = match (table, scope.currency.given()) {
+        (Some(_), None) => SelectedCurrency::unchecked(String::new()),
+        _ => scope.select_currency(&service).await?,
+    };
+    let currency = selected.name.clone();
     let id = match table.as_deref() {
-        Some(text) => Some(resolve_table_id(&service, text, (!currency.is_empty()).then_some(currency)).await?),
+        Some(text) => Some(resolve_table_id(&service, text, (!currency.is_empty()).then_some(&currency)).await?),
         None => None,
     };
 
     let table_id = id.clone().unwrap_or_default();
-    let currency = currency.to_owned();
     let request = pb::ListResultsRequest { start_time, end_time, table_id, currency, ..Default::default() };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
+    selected.name = report.currency;
 
     let subject = table.as_ref().map_or_else(|| "Results".to_owned(), |table| format!("Results at table {table}"));
-    let layout = scope
-        .layout_for_currency(&report.currency, &subject, &period, report.coverage)
+    let layout = report_layout(&subject, &selected, &period, report.coverage)
         .with_json_field("table_id", id)
         .with_total("hand_count", "Hands", report.hand_count)
         .with_total("total_bought_in", "Bought in", report.total_bought_in)

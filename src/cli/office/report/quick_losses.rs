@@ -1,6 +1,6 @@
 //! `report quick-losses`: prints a paragraph per player as text, or a row per player as CSV or JSON.
 
-use super::scope::{SCAN_TIMEOUT, ScopeArgs};
+use super::scope::{SCAN_TIMEOUT, ScopeArgs, report_layout};
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{format_thousands, warn_if_truncated};
@@ -15,12 +15,13 @@ const EARLIER_HANDS_NOTE: &str = "A loss can include hands from up to 24 hours b
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let period = scope.period()?;
     let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
-    let currency = scope.currency.name().to_owned();
+    let currency = selected.name.clone();
     let request = pb::ListQuickLossesRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
 
-    let layout = scope.list_layout("Quick losses", &period, report.coverage).with_json_field("note", CAUTION);
+    let layout = report_layout("Quick losses", &selected, &period, report.coverage).with_json_field("note", CAUTION);
     let layout = layout.with_total("hand_count", "Hands in the period", report.hand_count);
     let note = period.from.is_some().then_some(EARLIER_HANDS_NOTE);
 
@@ -48,7 +49,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 
     layout.print_text(lines);
     if report.hand_count == 0 {
-        explain_empty_result(&service, Some(scope.currency.name()), &[], None).await;
+        explain_empty_result(&service, Some(&selected), &[], None).await;
     }
     warn_if_truncated(&pages);
     Ok(layout.exit_code())

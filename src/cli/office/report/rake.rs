@@ -1,6 +1,6 @@
 //! `razz-dealer report rake`.
 
-use super::scope::ScopeArgs;
+use super::scope::{ScopeArgs, report_layout};
 use crate::cli::args::zone;
 use crate::lists::reports;
 use crate::pb;
@@ -31,19 +31,19 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
 
     let period = scope.period()?;
     let service = scope.service.connect().await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
     let request = pb::GetRakeReportRequest {
         start_time,
         end_time,
         group_by: grouping.into(),
-        currency: scope.currency.name().to_owned(),
+        currency: selected.name.clone(),
         time_zone: zone::name(&period.zone).to_owned(),
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.limit()).await?;
 
-    let layout = scope
-        .list_layout(subject, &period, report.coverage)
+    let layout = report_layout(subject, &selected, &period, report.coverage)
         .with_total("hand_count", "Hands in the period", report.hand_count)
         .with_total("total_rake", "Rake in the period", report.total_rake)
         .with_total("uncollected_rake", "Uncollected rake now", report.uncollected_rake);

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::period::PeriodArgs;
 use crate::cli::args::times::Period;
 use crate::cli::office::options::{CurrencyArgs, ListArgs};
 use crate::cli::office::printer::ListLayout;
-use crate::cli::office::service::ServiceArgs;
+use crate::cli::office::service::{Service, ServiceArgs};
 use crate::pb;
 
 /// The default timeout for reports that read many hands or transfers.
@@ -29,26 +30,17 @@ impl ScopeArgs {
         self.period.resolve(self.list.format().shows_zone())
     }
 
-    /// Builds the `ListLayout` of a report, and warns if the report is incomplete.
-    pub(super) fn list_layout(
-        &self,
-        subject: &str,
-        period: &Period,
-        coverage: Option<pb::ReportCoverage>,
-    ) -> ListLayout {
-        self.layout_for_currency(self.currency.name(), subject, period, coverage)
+    pub(super) async fn select_currency(&self, service: &Service) -> anyhow::Result<SelectedCurrency> {
+        service.select_currency(self.currency.given()).await
     }
+}
 
-    /// Like `list_layout`, but uses the given currency instead of `--currency`.
-    pub(super) fn layout_for_currency(
-        &self,
-        currency: &str,
-        subject: &str,
-        period: &Period,
-        coverage: Option<pb::ReportCoverage>,
-    ) -> ListLayout {
-        ListLayout::for_report(subject, currency, coverage.unwrap_or_default())
-            .with_currency_chosen(self.currency.is_given())
-            .with_period(period)
-    }
+/// Builds the `ListLayout` of a report, and warns if the report is incomplete.
+pub(super) fn report_layout(
+    subject: &str,
+    currency: &SelectedCurrency,
+    period: &Period,
+    coverage: Option<pb::ReportCoverage>,
+) -> ListLayout {
+    ListLayout::for_report(subject, currency, coverage.unwrap_or_default()).with_period(period)
 }

@@ -1,6 +1,6 @@
 //! `report suspicious`: prints a paragraph per pair as text, or a row per suspicion as CSV or JSON.
 
-use super::scope::{SCAN_TIMEOUT, ScopeArgs};
+use super::scope::{SCAN_TIMEOUT, ScopeArgs, report_layout};
 use crate::cli::office::empty_result::explain_empty_result;
 use crate::cli::office::options::Format;
 use crate::cli::office::printer::{format_thousands, warn_if_truncated};
@@ -14,13 +14,13 @@ const NONE_TESTED: &str = "No pair has shared enough hands to be tested.";
 pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
     let period = scope.period()?;
     let service = scope.service.connect_with_timeout(SCAN_TIMEOUT).await?;
+    let selected = scope.select_currency(&service).await?;
     let [start_time, end_time] = period.bounds();
-    let currency = scope.currency.name().to_owned();
+    let currency = selected.name.clone();
     let request = pb::ListSuspiciousPairsRequest { start_time, end_time, currency, ..Default::default() };
     let (report, mut pages) = service.list(request, scope.list.limit()).await?;
 
-    let layout = scope
-        .list_layout("Suspicious pairs", &period, report.coverage)
+    let layout = report_layout("Suspicious pairs", &selected, &period, report.coverage)
         .with_json_field("note", CAUTION)
         .with_total("hand_count", "Hands examined", report.hand_count)
         .with_total("tested_pair_count", "Pairs tested", report.tested_pair_count);
@@ -53,7 +53,7 @@ pub(super) async fn run(scope: &ScopeArgs) -> anyhow::Result<u8> {
 
     layout.print_text(lines);
     if report.hand_count == 0 {
-        explain_empty_result(&service, Some(scope.currency.name()), &[], None).await;
+        explain_empty_result(&service, Some(&selected), &[], None).await;
     }
     warn_if_truncated(&pages);
     Ok(layout.exit_code())

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{ALL_PLAYERS, HandRow, OpeningRow, SeatRow, Span, Subtotal, Sum, SumKey, TotalKey};
 use crate::engine::{Currency, PlayerId};
-use crate::ledger::HOUSE;
+use crate::ledger::Party;
 
 /// The rows and sums that a range of consecutive log entries adds to the reports. Each amount is listed only for its
 /// shortest span. Many entries share a longer span, so it is cheaper to add those up once for the whole batch.
@@ -18,7 +18,7 @@ pub struct Batch {
     pub openings: Vec<OpeningRow>,
     /// The rake to add to each quarter-hour.
     pub sums: BTreeMap<SumKey, Sum>,
-    /// The amounts to add to the totals of single players and of the house.
+    /// The amounts to add to the totals of single players, of the house and of the prize pool.
     pub totals: BTreeMap<TotalKey, Subtotal>,
     /// The number of entries that could not be read.
     pub unreadable: u64,
@@ -39,7 +39,8 @@ impl Batch {
     pub(crate) fn all_totals(&self) -> BTreeMap<TotalKey, Subtotal> {
         let mut all = BTreeMap::<TotalKey, Subtotal>::new();
         for (TotalKey { currency, player, span: shortest, start, figure }, subtotal) in &self.totals {
-            for name in [player.as_str()].into_iter().chain((player != HOUSE).then_some(ALL_PLAYERS)) {
+            for name in [player.as_str()].into_iter().chain((Party::of(player) == Party::Player).then_some(ALL_PLAYERS))
+            {
                 for span in Span::ALL.into_iter().filter(|span| span >= shortest) {
                     let (currency, start) = (currency.clone(), span.round_down(*start));
                     let key = TotalKey { currency, player: name.to_owned(), span, start, figure: *figure };

@@ -175,6 +175,8 @@ pub struct Books {
     pub in_wallets: i128,
     /// The chips in the house's wallet.
     pub in_house_wallet: i128,
+    /// The chips in the prize pool.
+    pub in_prize_pool: i128,
     /// The chips at seats and in pots.
     pub at_seats: i128,
     /// The rake that is still at tables.
@@ -185,7 +187,7 @@ impl Books {
     /// Returns the number of missing chips. This is 0 unless the database is damaged (promise 2 in
     /// `docs/guarantees.md`).
     pub const fn difference(&self) -> i128 {
-        let held = self.in_wallets + self.in_house_wallet + self.at_seats + self.uncollected_rake;
+        let held = self.in_wallets + self.in_house_wallet + self.in_prize_pool + self.at_seats + self.uncollected_rake;
         self.deposits - self.withdrawals - held
     }
 }

@@ -97,6 +97,7 @@ pub fn decode_books(rows: Vec<(String, String, i64, i64)>) -> BTreeMap<String, B
             "withdrawals" => &mut books.withdrawals,
             "wallets" => &mut books.in_wallets,
             "house" => &mut books.in_house_wallet,
+            "pool" => &mut books.in_prize_pool,
             "seats" => &mut books.at_seats,
             _ => &mut books.uncollected_rake,
         };

@@ -3,8 +3,10 @@
 use std::ops::{AddAssign, Range};
 
 use crate::engine::{Currency, Micros};
+use crate::ledger::Purpose;
 
-/// The name under which the totals of all players except the house are stored. No player has an empty ID.
+/// The name under which the totals of all players are stored, without the house and the prize pool. No player has an
+/// empty ID.
 pub const ALL_PLAYERS: &str = "";
 
 /// The length of time that a stored total covers.
@@ -58,10 +60,22 @@ pub enum Figure {
     CollectedRake = 6,
     /// Seats taken minus seats left. Adding chips counts as a change with the amount 0.
     SeatChanges = 7,
+    /// Prizes, which are negative for the pool.
+    Prizes = 8,
+    /// Returned entries, which are negative for the pool.
+    ReturnedEntries = 9,
+    /// Entries, which are negative for a player.
+    Entries = 10,
+    /// Fees, which are negative for a player.
+    Fees = 11,
+    /// Corrections, which are negative for a player.
+    Corrections = 12,
+    /// Guarantees, which are negative for the house.
+    Guarantees = 13,
 }
 
 impl Figure {
-    pub(super) const ALL: [Figure; 8] = [
+    pub(super) const ALL: [Figure; 14] = [
         Figure::Results,
         Figure::Deposits,
         Figure::Withdrawals,
@@ -70,7 +84,27 @@ impl Figure {
         Figure::SeatTransfers,
         Figure::CollectedRake,
         Figure::SeatChanges,
+        Figure::Prizes,
+        Figure::ReturnedEntries,
+        Figure::Entries,
+        Figure::Fees,
+        Figure::Corrections,
+        Figure::Guarantees,
     ];
+
+    /// Returns the figure that adds up the internal payments with this purpose.
+    pub const fn of_payments(purpose: Purpose) -> Figure {
+        match purpose {
+            Purpose::Bonus => Figure::Bonuses,
+            Purpose::Refund => Figure::Refunds,
+            Purpose::Prize => Figure::Prizes,
+            Purpose::ReturnedEntry => Figure::ReturnedEntries,
+            Purpose::Entry => Figure::Entries,
+            Purpose::Fee => Figure::Fees,
+            Purpose::Correction => Figure::Corrections,
+            Purpose::Guarantee => Figure::Guarantees,
+        }
+    }
 }
 
 /// The key of a stored total.
@@ -78,7 +112,7 @@ impl Figure {
 pub struct TotalKey {
     /// The currency of the total.
     pub currency: Currency,
-    /// The ID of a player or of the house, or [`ALL_PLAYERS`].
+    /// The ID of a player, of the house or of the prize pool, or [`ALL_PLAYERS`].
     pub player: String,
     /// The length of time that the total covers.
     pub span: Span,
@@ -108,7 +142,7 @@ impl AddAssign for Subtotal {
 #[derive(Clone, Debug)]
 pub struct TotalsQuery {
     pub(crate) currency: Currency,
-    /// The names whose totals are read. `None` reads those of each player and of the house.
+    /// The names whose totals are read. `None` reads those of each owner of a wallet.
     pub(crate) players: Option<Vec<String>>,
     /// Each range selects the totals of a span that start in it.
     pub(crate) ranges: Vec<(Span, Range<Micros>)>,

@@ -6,7 +6,8 @@ FROM (
         abs(amount) AS chips
     FROM wallet_records WHERE table_id IS NULL AND purpose IS NULL
     UNION ALL
-    SELECT split_part(player, ' ', 2), CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' ELSE 'wallets' END,
+    SELECT split_part(player, ' ', 2),
+        CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' WHEN E'prize\x7fpool' THEN 'pool' ELSE 'wallets' END,
         balance
     FROM wallets
     UNION ALL

@@ -84,7 +84,7 @@ impl Writers {
             Commit::Act(_) => Some(queues.acts.clone()),
             Commit::Deal(deal) if deal.end.is_none() => Some(queues.deals.clone()),
             Commit::End(_) => Some(queues.ends.clone()),
-            Commit::Deal(_) | Commit::Table(_) | Commit::Transfer(_) | Commit::HousePayment(_) => None,
+            Commit::Deal(_) | Commit::Table(_) | Commit::Transfer(_) | Commit::InternalPayment(_) => None,
         })
     }
 

@@ -63,11 +63,11 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
                 write_table_change(&mut transaction, epoch, change, prepared, &mut needed_row).await?
             }
             Commit::Transfer(new_transfer) => write_transfer(&mut transaction, epoch, new_transfer, prepared).await?,
-            Commit::HousePayment(sides) => {
-                let [house, player] = &**sides;
-                write_transfer(&mut transaction, epoch, house, prepared).await? && {
-                    needed_row = Subject::Wallet(player.transfer.wallet());
-                    write_transfer(&mut transaction, epoch, player, prepared).await?
+            Commit::InternalPayment(sides) => {
+                let [first, second] = &**sides;
+                write_transfer(&mut transaction, epoch, first, prepared).await? && {
+                    needed_row = Subject::Wallet(second.transfer.wallet());
+                    write_transfer(&mut transaction, epoch, second, prepared).await?
                 }
             }
             Commit::Deal(deal) => write_deal_and_end(&mut transaction, epoch, deal, prepared).await?,

@@ -18,7 +18,10 @@ UNION ALL
 SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
 FROM (
     SELECT substr(player, instr(player || ' ', ' ') + 1) AS currency,
-        iif(instr(player || ' ', 'house ') = 1, 'house', 'wallets') AS name, balance AS chips
+        CASE substr(player, 1, instr(player || ' ', ' ') - 1)
+            WHEN 'house' THEN 'house' WHEN 'prize' || char(127) || 'pool' THEN 'pool' ELSE 'wallets'
+        END AS name,
+        balance AS chips
     FROM wallets
     UNION ALL
     SELECT currency, 'seats', chips1 + chips2 + chips3 + chips4 + chips5 + chips6 + chips7 + chips8 FROM tables

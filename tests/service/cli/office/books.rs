@@ -75,11 +75,11 @@ async fn days_end_at_local_midnight_when_summer_time_begins(db: &TestDb) {
         books.lines().skip(1).map(|row| row.strip_prefix(",final,").expect("a final row")).collect::<Vec<_>>(),
         [
             "2025-03-29,2025-03-29T00:00:00+01:00,2025-03-30T00:00:00+01:00,\
-             1000,1000,0,0,0,0,0,0,1000,1000,0,0,0,0,0",
+             1000,1000,0,0,0,0,0,0,1000,1000,0,0,0,0,0,0,0,0,0,0,0,0,0",
             "2025-03-30,2025-03-30T00:00:00+01:00,2025-03-31T00:00:00+02:00,\
-             1000,1000,0,0,0,230,0,0,1230,1230,0,0,0,0,0",
+             1000,1000,0,0,0,230,0,0,1230,1230,0,0,0,0,0,0,0,0,0,0,0,0,0",
             "2025-03-31,2025-03-31T00:00:00+02:00,2025-04-01T00:00:00+02:00,\
-             1230,1230,0,0,0,5,4,0,1231,1226,0,0,5,0,0",
+             1230,1230,0,0,0,5,4,0,1231,1226,0,0,5,0,0,0,0,0,0,0,0,0,0",
         ]
     );
     assert_eq!(statement, [1000, 1200, 1196]);
@@ -98,16 +98,16 @@ async fn books_and_statements_say_what_they_cover() {
         ("books --by day --limit 1", 0, "\n2025-03-28 "),
         // This period needs two pages.
         ("books --from 2022-01-01 --until 2025-04-01 --by day", 0, "\n2025-03-31    1,230 "),
-        ("books --day 2025-03-31 --currency eru", 0, "The room uses the default currency, eur"),
+        ("books --day 2025-03-31 --currency eru", 2, "The room uses the default currency, eur"),
         ("statement Ann", 0, "check the spelling"),
         ("statement house", 2, "The books show the chips of the house"),
-        ("books --day 2025-03-30", 0, "You may also owe unpaid prize pools"),
-        ("statement ann", 0, "prize pools and seamless wallets"),
+        ("books --day 2025-03-30", 0, "You may also owe balances in seamless wallets"),
+        ("statement ann", 0, "into and out of seamless wallets"),
         ("balances --at 2025-03-31", 0, "Balances, default currency, at 2025-03-31 00:00 (Europe/Berlin)"),
         ("balances --at 2025-03-31 --limit 1", 0, "1,230\n\nOnly chips that the dealer holds"),
         ("balances --at now", 0, "Balances (provisional), "),
         ("balances --at now --csv", 0, "only the default currency"),
-        ("balances --at now --currency eru", 0, "the spelling of the currency"),
+        ("balances --at now --currency eru", 2, "the spelling of the currency"),
         ("balances", 2, "--at <TIME>"),
     ];
 
@@ -147,23 +147,6 @@ async fn csv_has_no_warning_in_a_room_with_one_currency() {
 
     for list in CSV_COMMANDS {
         assert_eq!(OfficeCli(server.address()).run(list, 0).err, "", "{list}");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn empty_result_names_the_currency_that_the_room_uses() {
-    let db = TestDb::sqlite();
-    let server = serve_one_wallet(&db, "ann eur").await;
-    let lists = ["tables --csv", "hands --json", "wallets --csv", "payments --csv"];
-    let money = ["balances --at now", "books --csv", "books --day today", "statement ann", "rake", "results"];
-    let players = ["sessions ann", "pair ann bob", "suspicious", "quick-losses"];
-    let reports = money.into_iter().chain(players).map(|report| format!("report {report}"));
-
-    for line in lists.into_iter().map(str::to_owned).chain(reports) {
-        let warning = OfficeCli(server.address()).run(&line, 0).err;
-
-        let expected = "razz-dealer: no wallet is in the default currency: add --currency. The room uses eur\n";
-        assert_eq!(warning, expected, "{line}");
     }
 }
 
@@ -213,7 +196,7 @@ async fn payments_are_listed_by_period_currency_and_caller(db: &TestDb) {
 async fn payments_from_the_house_are_listed_for_their_caller_and_name_the_player(db: &TestDb) {
     let server = serve_payments(db, "").await;
     let office = OfficeCli(server.address());
-    let bonus = Transfer::for_wallet(&support::wallet_key("cy"), chips(3), TransferKind::FromHouse(Purpose::Bonus));
+    let bonus = Transfer::for_wallet(&support::wallet_key("cy"), chips(3), TransferKind::Received(Purpose::Bonus));
     let request = RequestContext { caller: "thief".to_owned(), ..context() };
     server.dealer.pay(&bonus, None, &request).await.expect("a bonus");
 
@@ -222,7 +205,7 @@ async fn payments_from_the_house_are_listed_for_their_caller_and_name_the_player
 
     assert_contains(&by_thief, &[",cy,,1,bonus,3,", ",ann,"]);
     assert_eq!(office.column("payments --limit 1", "type"), ["deposit"]);
-    let last_fields: Vec<_> = of_house.lines().filter_map(|line| line.rsplit(',').next()).collect();
+    let last_fields: Vec<_> = of_house.lines().filter_map(|line| line.rsplit(',').nth(1)).collect();
     assert_eq!(last_fields, ["paid_player_id", "cy"]);
 }
 

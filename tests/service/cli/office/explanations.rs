@@ -48,7 +48,7 @@ async fn empty_table_list_tells_a_player_without_a_seat_from_a_typo() {
     server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
     let office = OfficeCli(server.address());
 
-    for (options, has_wallet) in [("player-1", true), ("Player-1", false), ("player-1 --currency eru", false)] {
+    for (options, has_wallet) in [("player-1", true), ("Player-1", false)] {
         let hint = office.run(&format!("tables --include-closed --player {options}"), 0).err;
 
         assert_eq!(hint.is_empty(), has_wallet, "{options}: {hint}");
@@ -91,7 +91,7 @@ async fn correct_command_prints_advice_only_at_a_terminal() {
         ("payments --day 2020-01-01", "if you expected rows"),
         ("tables --player player-1", "has a wallet, but no seat"),
         ("staff-records --subject ann", "the spelling of the subject"),
-        ("report books --from 2020-01-01 --csv", "unpaid prize pools"),
+        ("report books --from 2020-01-01 --csv", "seamless wallets"),
         ("report books --day 2020-01-01", "had no chips in the period"),
         ("report statement player-1 --day 2020-01-01", "had no chips in the period"),
         ("report balances --at 2020-01-01", "a day means its start"),

@@ -18,7 +18,7 @@ use super::{OfficeCli, assert_contains, run_expecting};
 
 type Handler<Q, A> = dyn Fn(Q) -> Result<A, Status> + Send + Sync;
 
-/// A mock server that handles every call with the same function.
+/// A mock server that handles every call with the same function, except that it lists the default currency and eur.
 #[derive(Clone)]
 struct MockService<Q, A>(Arc<Handler<Q, A>>);
 
@@ -46,6 +46,15 @@ impl<Q: Proto, A: Proto> Service<http::Request<Body>> for MockService<Q, A> {
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+        if request.uri().path().ends_with("/ListCurrencies") {
+            let currencies = ["", "eur"].map(|name| pb::RoomCurrency { name: name.to_owned(), ..Default::default() });
+            let list =
+                move |(): ()| Ok(pb::ListCurrenciesResponse { currencies: currencies.to_vec(), ..Default::default() });
+            let unary = UnaryHandler(Arc::new(list));
+            return Box::pin(
+                async move { Ok(Grpc::new(tonic_prost::ProstCodec::default()).unary(unary, request).await) },
+            );
+        }
         let unary = UnaryHandler(Arc::clone(&self.0));
         Box::pin(async move { Ok(Grpc::new(tonic_prost::ProstCodec::<A, Q>::default()).unary(unary, request).await) })
     }
@@ -91,7 +100,8 @@ async fn unbalanced_books_exit_with_code_1() {
         Ok(pb::GetBooksResponse { in_wallets: 100_000, difference: -100_000, ..Default::default() })
     });
 
-    for (format, figure) in [("", " -100,000\n"), (" --csv", ",-100000\r\n"), (" --json", "\"difference\":-100000}")] {
+    for (format, figure) in [("", " -100,000\n"), (" --csv", ",-100000,0\r\n"), (" --json", "\"difference\":-100000}")]
+    {
         let ended = office.run(&format!("report books{format}"), 1);
         assert_contains(&ended.out, &[figure]);
         assert_contains(&ended.err, &["differ by -100,000", "reconcile"]);

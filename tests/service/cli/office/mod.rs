@@ -8,6 +8,7 @@ mod lists;
 mod mock_server;
 mod reports;
 mod staff;
+mod three_rooms;
 mod times;
 
 use std::net::SocketAddr;

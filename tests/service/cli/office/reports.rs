@@ -47,17 +47,14 @@ async fn report_figures_match_the_hands_played() {
     // Player 1 has cashed out, and player 2 is still at the table.
     let deposits = 2 * DEPOSIT;
     let in_wallets = 2 * (DEPOSIT - BUY_IN) + stacks[0];
-    assert_contains(&csv("books"), &[&format!("\n{deposits},0,{in_wallets},{},{rake},0,0\r\n", stacks[1])]);
-    assert_eq!(office.json("report books --currency play")["deposits"], 0);
-    let empty = office.run("report books --currency eru", 0);
-    assert_contains(&(empty.out + &empty.err), &["The books are empty", "The room uses the default currency"]);
+    assert_contains(&csv("books"), &[&format!("\n{deposits},0,{in_wallets},{},{rake},0,0,0\r\n", stacks[1])]);
+    assert_contains(&office.run("report books --currency eru", 2).err, &["The room uses the default currency"]);
 
-    // A misspelt player or currency gets a hint.
+    // A misspelt player or currency is named.
     for line in ["report pair player-1", "report sessions", "wallets --player", "hands --player", "tables --player"] {
         let hint = office.run(&format!("{line} Player-2"), 0).err;
         assert_contains(&hint, &["spelling of each player"]);
-        assert_eq!(hint.contains("--currency"), line.starts_with("report"), "only a report omits currencies: {hint}");
-        assert_contains(&office.run(&format!("{line} player-2 --currency eru"), 0).err, &["spelling of the currency"]);
+        assert_contains(&office.run(&format!("{line} player-2 --currency eru"), 2).err, &["spelling of the currency"]);
         assert_eq!(office.run(&format!("{line} player-2"), 0).err, "");
     }
 

@@ -11,6 +11,7 @@ use support::command::{self, Process};
 use support::database::run;
 use support::fleet::{Fleet, stop_unheld};
 use support::journal::{self, Records};
+use support::payments::Payment;
 use support::six_max::{SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;
 use support::wait::{TIMEOUT, eventually};
@@ -99,7 +100,17 @@ async fn nothing_is_written_while_a_dealer_that_would_ignore_it_may_run() {
 
     // A rolling upgrade from the previous release is still possible.
     allow(27).await;
-    stop_unheld(fleet.serve());
+    let dealer = fleet.serve();
+    let mut client = dealer.client().await;
+    client.wallets.deposit(support::requests::deposit(1, 5)).await.expect("a deposit");
+    let entry = Payment::new(razz_dealer::pb::TransferType::Entry, "player-1", 5);
+    let refusal = entry.clone().send(&mut client).await.expect_err("0.9.0 cannot read an entry");
+    assert_eq!(razz_dealer::internal::client::reason(&refusal), "UPGRADE_NOT_FINISHED");
+
+    assert_eq!(with_database(&["migrate", "--finish"]).code, Some(0));
+    entry.send(&mut client).await.expect("an entry");
+    drop(client);
+    stop_unheld(dealer);
 }
 
 /// Appends a table record in a newer format, as a newer dealer would.

@@ -7,16 +7,17 @@ use std::sync::Arc;
 
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::Decks;
-use razz_dealer::internal::engine::{Action, Award, Chips, Seat, Status, TableChips, View};
+use razz_dealer::internal::engine::{Action, Award, Chips, PlayerId, Seat, Status, TableChips, View};
 use razz_dealer::internal::lab::players;
 use razz_dealer::internal::store::Store;
 use razz_dealer::pb;
 use support::database::Database;
 use support::faults::Fault;
+use support::payments::{INTERNAL_PAYMENTS, Payment};
 use support::records::{RecordEffect, read_table_and_hands, read_wallet};
 use support::six_max::{Request, SixMaxTable, decode_view, player_id};
 use support::test_dealer::HOUR_MS;
-use support::{requests, wallet_key, wallet_of};
+use support::{requests, wallet_of};
 use tokio::runtime::Runtime;
 
 use super::instance::{Instance, Storage};
@@ -154,29 +155,32 @@ async fn read_final_state(client: &mut Client, store: &dyn Store, table: &SixMax
     FinalState { stacks, awards: view.awards, at_table, balances, requests }
 }
 
-fn crash_in_payment_from_house(storage: &Storage, fault: Fault) {
+fn crash_in_internal_payment(storage: &Storage, fault: Fault, (kind, gains): (pb::TransferType, [i64; 3])) {
     let read_balances = |instance: &Instance| {
-        let keys = [wallet_key("house"), wallet_key(&requests::player(1))];
+        let keys =
+            ["house", "prize pool", &requests::player(1)].map(|id| wallet_of(&PlayerId::new_owner(id).expect("an ID")));
         keys.map(|key| instance.runtime.block_on(instance.store.wallet(&key)).expect("a wallet").1.balance)
     };
-    let bonus = requests::bonus(1, 7);
-    let mut instance = Instance::start(storage, decks(), fault, 2);
-    instance.runtime.block_on(instance.client.wallets.deposit(requests::deposit_for_house(7))).expect("funds");
+    let payment = Payment::new(kind, &requests::player(1), 7);
+    let mut instance = Instance::start(storage, decks(), fault, 3);
+    for funds in [requests::deposit_for_house(7), requests::deposit(1, 7)] {
+        instance.runtime.block_on(instance.client.wallets.deposit(funds)).expect("funds");
+    }
     let before = read_balances(&instance);
-    let after = [before[0] - 7, before[1] + 7];
+    let after = std::array::from_fn(|wallet| before[wallet] + 7 * gains[wallet]);
 
     instance.runtime.block_on(async {
         tokio::select! {
-            response = instance.client.wallets.pay_from_house(bonus.clone()) => panic!("no fault: {response:?}"),
+            response = payment.clone().send(&mut instance.client) => panic!("no fault: {response:?}"),
             () = instance.store.wait_for_fault() => {}
         }
     });
     instance.crash();
 
     let mut instance = Instance::start(storage, decks(), fault, 0);
-    assert_eq!(read_balances(&instance), if fault == Fault::HangAfter { after } else { before });
-    instance.runtime.block_on(instance.client.wallets.pay_from_house(bonus)).expect("a retry");
-    assert_eq!(read_balances(&instance), after);
+    assert_eq!(read_balances(&instance), if fault == Fault::HangAfter { after } else { before }, "{kind:?}");
+    instance.runtime.block_on(payment.send(&mut instance.client)).expect("a retry");
+    assert_eq!(read_balances(&instance), after, "{kind:?}");
     instance.crash();
 }
 
@@ -195,7 +199,9 @@ fn crash_at_every_commit(storage: &Storage) {
     }
 
     for fault in [Fault::HangBefore, Fault::HangAfter] {
-        crash_in_payment_from_house(storage, fault);
+        for payment in INTERNAL_PAYMENTS {
+            crash_in_internal_payment(storage, fault, payment);
+        }
     }
 
     let instance = Instance::start(storage, decks(), Fault::HangBefore, 0);

@@ -9,6 +9,7 @@ use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::command::{RunOutput, run};
 use support::fleet::Fleet;
+use support::payments::Payment;
 use support::requests::{TABLE, create, settings};
 use support::test_dealer::{TestDb, TestDealer, sealing_key};
 use support::test_server::TestServer;
@@ -47,13 +48,13 @@ async fn copy(db: &TestDb) -> TestDb {
     copy
 }
 
-fn parse_house_payment(line: &Value) -> pb::PayFromHouseRequest {
+fn parse_internal_payment(line: &Value) -> Payment {
     let text = |name: &str| line[name].as_str().unwrap_or_default().to_owned();
-    pb::PayFromHouseRequest {
+    Payment {
         player_id: text("playerId"),
         amount: line["amount"].as_i64().expect("an amount"),
         request_id: text("requestId"),
-        r#type: pb::TransferType::from_str_name(&text("type")).expect("a type").into(),
+        kind: pb::TransferType::from_str_name(&text("type")).expect("a type"),
         currency: text("currency"),
         reference: text("reference"),
     }
@@ -79,7 +80,9 @@ async fn send(server: &mut TestServer, line: &Value) -> Result<(), Status> {
             wallets.withdraw,
             WithdrawRequest { player_id: "playerId", currency: "currency", amount: "amount", reference: "reference" }
         ),
-        "PayFromHouse" => server.client.wallets.pay_from_house(parse_house_payment(line)).await.map(drop),
+        "PayFromHouse" | "PayToHouse" | "PayIntoPool" | "PayFromPool" => {
+            parse_internal_payment(line).send(&mut server.client).await.map(drop)
+        }
         "SeizeChips" => call!(
             staff.seize_chips,
             SeizeChipsRequest {

@@ -19,9 +19,9 @@ const PLAYERS: [&str; 4] = ["ann", "Bob", "ann-2", r#"--Z'o"e,\;"#];
 const TEXT: &str = "\"100%\" für 🂡 \\.";
 const SEEDS: u64 = 3;
 const REQUESTS_BEFORE_BACKUP: usize = 15;
-const REQUESTS_AFTER_BACKUP: usize = 90;
+const REQUESTS_AFTER_BACKUP: usize = 120;
 /// The number of different calls that a list can have.
-const LISTED_CALLS: usize = 11;
+const LISTED_CALLS: usize = 14;
 
 fn random_request(dice: &mut Dice) -> Value {
     let player = dice.pick(&PLAYERS);
@@ -30,7 +30,7 @@ fn random_request(dice: &mut Dice) -> Value {
     let case = dice.pick(&["fraud", "review"]);
     let reference = dice.pick(&["", TEXT, "seizure"]);
 
-    let mut request = match dice.below(23) {
+    let mut request = match dice.below(30) {
         call @ 0..=6 => json!({
             "call": if call < 3 { "Deposit" } else { "Withdraw" },
             "playerId": player, "currency": currency, "amount": amount, "reference": reference
@@ -52,6 +52,21 @@ fn random_request(dice: &mut Dice) -> Value {
             "call": "PayFromHouse", "playerId": player, "currency": currency, "amount": amount, "reference": reference,
             "type": dice.pick(&["TRANSFER_TYPE_BONUS", "TRANSFER_TYPE_REFUND"])
         }),
+        21..=27 => {
+            let kinds = [
+                ("PayToHouse", "FEE"),
+                ("PayToHouse", "CORRECTION"),
+                ("PayIntoPool", "ENTRY"),
+                ("PayIntoPool", "GUARANTEE"),
+                ("PayFromPool", "PRIZE"),
+                ("PayFromPool", "RETURNED_ENTRY"),
+            ];
+            let (call, kind) = dice.pick(&kinds).expect("a kind");
+            json!({
+                "call": call, "playerId": if kind == "GUARANTEE" { Some("house") } else { player }, "currency": currency,
+                "amount": 1 + amount / 4, "reference": reference, "type": format!("TRANSFER_TYPE_{kind}")
+            })
+        }
         _ => json!({"call": "TakeSeat", "tableId": TABLE, "playerId": player, "amount": 200 + amount}),
     };
 
@@ -118,11 +133,13 @@ fn group(lines: &[Value]) -> BTreeMap<String, Vec<&Value>> {
         if line["amount"].is_number() {
             groups.entry(format!("{} {}", line["playerId"], line["currency"])).or_default().push(line);
         }
-        if line["call"] == "PayFromHouse" {
-            groups.entry(format!(r#""house" {}"#, line["currency"])).or_default().push(line);
-        } else if line["call"] != "Deposit" && line["call"] != "Withdraw" {
-            groups.entry("staff".to_owned()).or_default().push(line);
-        }
+        let other = match line["call"].as_str().expect("a call") {
+            "Deposit" | "Withdraw" => continue,
+            "PayFromHouse" | "PayToHouse" => format!(r#""house" {}"#, line["currency"]),
+            "PayIntoPool" | "PayFromPool" => format!("pool {}", line["currency"]),
+            _ => "staff".to_owned(),
+        };
+        groups.entry(other).or_default().push(line);
     }
     groups
 }

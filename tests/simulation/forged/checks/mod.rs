@@ -3,7 +3,7 @@
 
 mod baselines;
 mod conduct;
-mod house_payments;
+mod internal_payments;
 mod records;
 mod script;
 mod seizures;

@@ -7,6 +7,7 @@ use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, check_since
 use razz_dealer::internal::engine::{
     Currency, Hand, Level, Micros, Table, TableCommand, TableEvent, TableSettings, Tournament,
 };
+use razz_dealer::internal::ledger::Purpose;
 use razz_dealer::internal::ledger::{TableId, WalletKey};
 use razz_dealer::internal::record::{ChainedRecord, HandRecord, Origin, Stream, TableRecord, WalletRecord};
 use razz_dealer::internal::store::StoredRecord;
@@ -16,7 +17,7 @@ use support::test_dealer::sealing_key;
 use super::{edit_hand_record, edit_table_record, edit_wallet_record, hand_rows, last, table_rows, wallet_rows};
 use crate::clock::room::{ONE_DEALER, Room, TABLE, TWO_PLAYERS, chips, player, settings};
 use crate::forged::Forgery;
-use crate::forged::history::{pay_from_house, void};
+use crate::forged::history::{pay_internally, void};
 use crate::memory::{AuditedLog, Data};
 
 /// One step of a script. A step that names no player applies to p1.
@@ -34,8 +35,8 @@ pub enum Step {
     OpenTournament,
     Deposit(i64),
     Withdraw(i64),
-    /// Pays a bonus of this many chips from the house.
-    Bonus(i64),
+    /// Funds and makes a payment of 5 chips between two wallets.
+    Pay(Purpose),
     /// Seizes this many chips in the shared case.
     Seize(i64),
     /// Takes a seat with this many chips.
@@ -168,7 +169,7 @@ async fn run_dealer(room: &mut Room, step: Step) {
         Step::OpenTournament => room.open_table(SECOND_TABLE, tournament_settings(), 2).await,
         Step::Deposit(units) => _ = room.dealer(0).deposit(wallet, chips(units), &context).await.expect("paid"),
         Step::Withdraw(units) => _ = room.dealer(0).withdraw(wallet, chips(units), &context).await.expect("paid"),
-        Step::Bonus(units) => pay_from_house(room, 1, units).await,
+        Step::Pay(purpose) => pay_internally(room, purpose, 1, 5).await,
         Step::Sit(units) => room.change(TableCommand::TakeSeat { seat: None, player, chips: chips(units) }).await,
         Step::AddChip => {
             room.dealer(0).deposit(wallet, chips(1), &context).await.expect("paid");

@@ -77,7 +77,7 @@ fn periods(room: &Room) -> [Value; 2] {
 fn wallet_calls(room: &Room) -> Vec<Call> {
     let [_, one_day] = periods(room);
     let all = json!({"allCurrencies": true});
-    let owners = json!([{"playerId": "ann"}, {"playerId": "bob"}, {"playerId": "eve"}, {"playerId": "house"}]);
+    let owners = json!([{"playerId": "ann"}, {"playerId": "bob"}, {"playerId": "eve"}, {"playerId": "house"}, {"playerId": "prize pool"}]);
     let places = json!([{"playerId": "ann", "oldestFirst": true}, {"tableId": MAIN}]);
     [
         calls("WalletService/GetWallet", &json!({}), &owners),
@@ -85,7 +85,8 @@ fn wallet_calls(room: &Room) -> Vec<Call> {
         calls("WalletService/ListTransfers", &merge(&all, &json!({"pageSize": 6})), &owners),
         calls("WalletService/ListTransfers", &json!({}), &json!([{"playerId": "cy"}, {"tableId": CLOSED}])),
         calls("WalletService/ListTransfers", &one_day, &places),
-        calls("WalletService/ListPayments", &all, &json!([{"pageSize": 8}, one_day])),
+        calls("WalletService/ListCurrencies", &json!({"includeTournaments": true}), &json!([{}, {"playerId": "ann"}])),
+        calls("WalletService/ListPayments", &all, &json!([{"pageSize": 8}, one_day, {"includeHousePayments": true}])),
         calls("WalletService/ListPayments", &json!({"oldestFirst": true}), &json!([{"currency": "eur"}])),
     ]
     .concat()

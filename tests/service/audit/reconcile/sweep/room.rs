@@ -265,6 +265,15 @@ impl Day<'_> {
         self.deposit("house", "", 60).await;
         let bonus = json!({"playerId": "bob", "amount": 45, "type": "TRANSFER_TYPE_BONUS"});
         self.send("WalletService/PayFromHouse", bonus).await;
+        for (method, player, amount, kind) in [
+            ("WalletService/PayIntoPool", "bob", 21, "ENTRY"),
+            ("WalletService/PayToHouse", "bob", 2, "FEE"),
+            ("WalletService/PayIntoPool", "house", 6, "GUARANTEE"),
+            ("WalletService/PayFromPool", "bob", 13, "PRIZE"),
+        ] {
+            self.send(method, json!({"playerId": player, "amount": amount, "type": format!("TRANSFER_TYPE_{kind}")}))
+                .await;
+        }
         self.send("TableService/LeaveSeat", json!({"tableId": MAIN, "playerId": "cy"})).await;
         self.send("TableService/CloseTable", json!({"tableId": CLOSED, "afterHand": true})).await;
         self.deposit("ann", "", 300).await;

@@ -91,10 +91,12 @@ fn kind_sql(owner: &Owner, room: &Room, table: &str) -> String {
             "{hand} || CASE seq WHEN 1 THEN ', first' \
              WHEN (SELECT max(seq) FROM hand_records AS other WHERE other.hand = hand_records.hand) THEN ', last' END"
         ),
-        "wallets" => "CASE WHEN player = 'house' THEN 'house' WHEN player LIKE '% eur' THEN 'eur' END".to_owned(),
+        "wallets" => "CASE WHEN player = 'house' THEN 'house' WHEN player LIKE 'prize_pool' THEN 'pool' \
+                      WHEN player LIKE '% eur' THEN 'eur' END"
+            .to_owned(),
         "wallet_records" => format!(
             "CASE {uncovered} WHEN seat = 0 THEN 'rake' WHEN seat > 0 AND amount < 0 THEN 'buy-in' \
-             WHEN purpose > 0 AND amount > 0 THEN 'bonus' WHEN purpose > 0 THEN 'bonus of the house' \
+             WHEN purpose > 0 THEN 'purpose ' || purpose || CASE WHEN amount > 0 THEN ', received' ELSE ', paid' END \
              WHEN seat > 0 THEN 'cash-out' WHEN amount < 0 AND player = 'eve' THEN 'seizure' \
              WHEN amount < 0 THEN 'withdrawal' WHEN player LIKE '% cup' THEN 'deposit of today' \
              WHEN seq = 1 THEN 'first deposit' ELSE 'deposit' END"

@@ -1,4 +1,4 @@
-//! Checks that each payment from the house is in both wallets.
+//! Checks that each internal payment is in both wallets.
 //!
 //! A dealer commits both sides together, so one alone is a finding, whatever its time. Without this check, a forged
 //! side in each of two wallets could move chips between them while all totals still balance.
@@ -8,7 +8,7 @@ use crate::audit::data::{Finding, FindingLocation};
 use crate::record::WalletRecord;
 use crate::store::{RequestKey, StoreError};
 
-/// Compares a side of a payment from the house with the other one. The replay of the other wallet vouches for that
+/// Compares a side of an internal payment with the other one. The replay of the other wallet vouches for that
 /// record and its row. Does nothing for any other transfer.
 pub async fn check_other_side(
     inputs: &Inputs<'_>,
@@ -16,7 +16,7 @@ pub async fn check_other_side(
     at: FindingLocation,
     WalletRecord { origin, transfer, .. }: &WalletRecord,
 ) -> Result<(), StoreError> {
-    let Some(expected) = transfer.other_side() else { return Ok(()) };
+    let Some((expected, purpose)) = transfer.other_side().zip(transfer.kind.purpose()) else { return Ok(()) };
 
     let key = RequestKey { actor: origin.actor.clone(), id: origin.request_id.clone() };
     let found = inputs.store.wallet_request(&expected.wallet(), &key).await;
@@ -24,7 +24,8 @@ pub async fn check_other_side(
     let found = found.and_then(|row| WalletRecord::decode(&row.bytes).ok());
 
     if !found.is_some_and(|other| other.transfer == expected && other.origin == *origin) {
-        let what = format!("it is a payment from the house, but no record of {} matches it", expected.player);
+        let payer = purpose.parties().0.describe();
+        let what = format!("it is a payment from {payer}, but no record of {} matches it", expected.player);
         findings.add(Finding::Record { at, what });
     }
     Ok(())
