@@ -71,8 +71,8 @@ pub(super) async fn advise_on_rejection(
             (chips, advice)
         }
         ("BALANCE_TOO_LOW", Call::PayFromPool(_)) => {
-            let text = "The prize pool lacks an entry or a guarantee. If you have deleted one, put it back, or insert a \
-                        PayIntoPool with a guarantee of the house before this line.";
+            let text = "The prize pool lacks an entry or a guarantee. If you have deleted one, put it back, or insert \
+                        a PayIntoPool with a guarantee of the house before this line.";
             return Ok(Some(Advice::new(text)));
         }
         ("STILL_IN_HAND", Call::LeaveSeat(request)) => {

@@ -1,4 +1,4 @@
-//! Kills a dealer at every step of each payment between two wallets, while other payments and a table use the same wallets.
+//! Kills a dealer at every step of each payment between two wallets, while other payments and a table use them.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;

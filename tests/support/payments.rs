@@ -41,8 +41,9 @@ impl Payment {
         let Payment { kind, player_id, amount, currency, reference, request_id } = self;
         macro_rules! send {
             ($method:ident, $request:ident $(, $seq:ident)?) => {{
-                let request =
-                    pb::$request { player_id, amount, currency, reference, request_id, r#type: kind.into(), $($seq: None)? };
+                let request = pb::$request {
+                    player_id, amount, currency, reference, request_id, r#type: kind.into(), $($seq: None)?
+                };
                 client.wallets.$method(request).await?.into_inner().transfer
             }};
         }

@@ -37,7 +37,9 @@ pub(in crate::cli) async fn run(args: &OpeningsArgs) -> anyhow::Result<u8> {
     let listed = print_openings(args, &source).await;
     source.close().await;
     let (count, damaged) = listed?;
-    if count == 0 {
+    if count == 0 && args.table.is_some() && args.hand.is_some() {
+        warn("nothing is listed for a hand of another table: leave out --table, because the hand's ID is enough");
+    } else if count == 0 {
         advise("no deck openings were found");
     }
     for table in &damaged {

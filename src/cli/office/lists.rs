@@ -56,6 +56,17 @@ impl FilterArgs {
         Ok(pages)
     }
 
+    /// Warns a player who has named nobody that the service shows only their own rows. A failed call must not fail
+    /// the command, because the list has been read.
+    async fn warn_if_narrowed(&self, service: &Service) {
+        if self.player.is_none()
+            && let Ok(pb::GetServerInfoResponse { player_id, .. }) = service.call(pb::GetServerInfoRequest {}).await
+            && !player_id.is_empty()
+        {
+            warn(&format!("you are the player {player_id}, so this is the list of --player {player_id}"));
+        }
+    }
+
     fn wallets_request(&self, currency: Option<&str>) -> pb::ListWalletsRequest {
         pb::ListWalletsRequest {
             player_id: self.player_id(),
@@ -193,6 +204,7 @@ pub(in crate::cli) async fn list_hands(args: &HandsArgs) -> anyhow::Result<u8> {
     };
     let request = pb::ListHandsRequest { filter: Some(wanted), ..Default::default() };
     let pages = filter.list(&service, request, args.list.hand_limit()).await?;
+    filter.warn_if_narrowed(&service).await;
     if let Some(table_id) = table_id.filter(|_| pages.is_empty()) {
         service.refuse_unknown_table(&table_id).await?;
     }
@@ -219,6 +231,7 @@ pub(in crate::cli) async fn list_wallets(args: &WalletsArgs) -> anyhow::Result<u
     let service = args.service.connect().await?;
     let selected = filter.select_currency(&service, &args.list, false).await?;
     let pages = filter.list(&service, filter.wallets_request(name_of(selected.as_ref())), args.list.limit()).await?;
+    filter.warn_if_narrowed(&service).await;
     filter.list_layout("Wallets", selected.as_ref()).print(args.list.format(), records::WALLETS, pages, Ok).await
 }
 
@@ -263,6 +276,7 @@ pub(in crate::cli) async fn list_transfers(args: &TransfersArgs) -> anyhow::Resu
         ..Default::default()
     };
     let pages = filter.list(&service, request, args.list.limit()).await?;
+    filter.warn_if_narrowed(&service).await;
     if let Some(table_id) = table_id.filter(|_| pages.is_empty()) {
         service.refuse_unknown_table(&table_id).await?;
     }

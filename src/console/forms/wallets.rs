@@ -12,7 +12,7 @@ use crate::console::suggestions::list_currencies;
 use crate::ledger::{HOUSE, PRIZE_POOL};
 use crate::pb::{self, TransferType};
 
-/// How often a payment from a wallet is tried. Each failure means that another transfer of the same wallet was booked first.
+/// How often a payment from a wallet is tried. Each failure means that the wallet has had another transfer.
 const MAX_ATTEMPTS: u32 = 100;
 
 const PAYMENT_FIELDS: &[Field] = &[

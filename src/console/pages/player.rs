@@ -70,7 +70,9 @@ pub async fn page(page: &PageContext) -> PageResult {
             details {
                 summary { "Other payments" }
                 p.buttons {
-                    @for (method, form, title) in OTHER_PAYMENTS { (links::form_button(page, method, form, title, &wallet)) }
+                    @for (method, form, title) in OTHER_PAYMENTS {
+                        (links::form_button(page, method, form, title, &wallet))
+                    }
                 }
             }
         }

@@ -150,8 +150,8 @@ async fn update_gauges(dealer: Arc<Dealer>) {
     }
 }
 
-/// Returns the label and the chips in play of each cash currency that has an open hand or is declared. The declared ones
-/// come first, because the number of labels is limited.
+/// Returns the label and the chips in play of each cash currency that has an open hand or is declared. The declared
+/// ones come first, because the number of labels is limited.
 async fn read_cash_in_play(dealer: &Dealer) -> Result<Vec<(String, u64)>, StoreError> {
     let store = dealer.store().parts().currencies;
     let in_play = BTreeMap::from_iter(store.chips_in_play().await?);

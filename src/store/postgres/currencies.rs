@@ -43,7 +43,8 @@ const FIRST_RECORDS: &str = "\
     ) AS first";
 
 const IN_PLAY: &str = "\
-    SELECT currency, least(sum(bank - rake), 9e18)::bigint FROM tables WHERE NOT closed AND hand_open GROUP BY currency";
+    SELECT currency, least(sum(bank - rake), 9e18)::bigint FROM tables \
+    WHERE NOT closed AND hand_open GROUP BY currency";
 
 #[async_trait]
 impl CurrencyLists for PostgresStore {

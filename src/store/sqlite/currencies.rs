@@ -24,7 +24,8 @@ const USES: &str = "\
     SELECT asked.value, CASE asked.value \
         WHEN '' THEN EXISTS (SELECT 1 FROM wallets WHERE instr(player, ' ') = 0) \
         ELSE EXISTS ( \
-            SELECT 1 FROM wallets WHERE instr(player, ' ') > 0 AND substr(player, instr(player, ' ') + 1) = asked.value \
+            SELECT 1 FROM wallets \
+            WHERE instr(player, ' ') > 0 AND substr(player, instr(player, ' ') + 1) = asked.value \
         ) \
     END, CASE asked.value \
         WHEN '' THEN EXISTS (SELECT 1 FROM tables WHERE currency = '') \

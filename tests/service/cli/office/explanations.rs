@@ -1,5 +1,6 @@
 //! The back-office commands explain results that could be misread.
 
+use razz_dealer::internal::identity::Role;
 use razz_dealer::pb::RulesPreset::Pokerstars;
 use support::command::run_at_terminal;
 use support::requests::{TABLE, deal, leave_seat};
@@ -7,8 +8,10 @@ use support::test_dealer::{TestDb, settings};
 use support::test_server::TestServer;
 use support::wait::eventually;
 
+use super::staff::named_token_option;
 use super::{OfficeCli, assert_contains, run_expecting};
 use crate::histories::export::dealer_with_key_file;
+use crate::identity::auth_server::AuthServer;
 use crate::reports::compare::wait_for_reports;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -135,6 +138,31 @@ async fn every_command_refuses_an_unknown_table_but_not_an_idle_one() {
             assert_eq!(errors.contains("table"), code == 2, "{line}: {errors}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn player_is_told_that_a_list_has_only_their_own_rows() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let office = OfficeCli(server.address());
+    let ann = named_token_option(&server, &[Role::Player], "ann");
+    let operator = named_token_option(&server, &[Role::Operator], "olga");
+
+    for list in ["hands".to_owned(), "wallets".to_owned(), format!("transfers --table {TABLE}")] {
+        assert_contains(&office.run(&format!("{list} {ann}"), 0).err, &["--player ann"]);
+        assert_eq!(office.run(&format!("{list} --player ann {ann}"), 0).err, "");
+        assert_eq!(office.run(&format!("{list} {operator}"), 0).err, "");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn openings_of_a_hand_at_another_table_are_not_silently_empty() {
+    let mut server = TestServer::with_table(Pokerstars, true).await;
+    let hand = server.client.dealer.deal(deal(1)).await.expect("dealt").into_inner().hand.expect("a hand").hand_id;
+
+    let line = format!("openings --hand {hand} --table 00000000-0000-4000-8000-00000000dead");
+
+    assert_contains(&OfficeCli(server.address()).run(&line, 0).err, &["leave out --table"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

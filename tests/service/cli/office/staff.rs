@@ -19,7 +19,7 @@ fn token_option(server: &AuthServer, role: Role) -> String {
     named_token_option(server, &[role], role.name())
 }
 
-fn named_token_option(server: &AuthServer, roles: &[Role], name: &str) -> String {
+pub(super) fn named_token_option(server: &AuthServer, roles: &[Role], name: &str) -> String {
     let file = server.key_set_path().with_file_name(name);
     std::fs::write(&file, issue_token(&signing_key(1), roles, name, 3600)).expect("written");
     format!("--token-file {}", file.display().to_string().replace(' ', "~"))

@@ -63,8 +63,9 @@ fn random_request(dice: &mut Dice) -> Value {
             ];
             let (call, kind) = dice.pick(&kinds).expect("a kind");
             json!({
-                "call": call, "playerId": if kind == "GUARANTEE" { Some("house") } else { player }, "currency": currency,
-                "amount": 1 + amount / 4, "reference": reference, "type": format!("TRANSFER_TYPE_{kind}")
+                "call": call, "playerId": if kind == "GUARANTEE" { Some("house") } else { player },
+                "currency": currency, "amount": 1 + amount / 4, "reference": reference,
+                "type": format!("TRANSFER_TYPE_{kind}")
             })
         }
         _ => json!({"call": "TakeSeat", "tableId": TABLE, "playerId": player, "amount": 200 + amount}),

@@ -77,7 +77,7 @@ fn periods(room: &Room) -> [Value; 2] {
 fn wallet_calls(room: &Room) -> Vec<Call> {
     let [_, one_day] = periods(room);
     let all = json!({"allCurrencies": true});
-    let owners = json!([{"playerId": "ann"}, {"playerId": "bob"}, {"playerId": "eve"}, {"playerId": "house"}, {"playerId": "prize pool"}]);
+    let owners = json!(["ann", "bob", "eve", "house", "prize pool"].map(|id| json!({"playerId": id})));
     let places = json!([{"playerId": "ann", "oldestFirst": true}, {"tableId": MAIN}]);
     [
         calls("WalletService/GetWallet", &json!({}), &owners),
