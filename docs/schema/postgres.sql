@@ -443,7 +443,7 @@ GRANT SELECT ON TABLE wallet_records TO razz_dealer;
 GRANT INSERT (player, amount, seq, seat, table_id, table_seq, actor, request_id, hash, bytes, purpose) ON TABLE wallet_records TO razz_dealer;
 
 -- Warning: A space and the currency can follow the id in player. A plain sum of balance mixes currencies, includes the
--- house, and omits chips at seats.
+-- house and the prize pool, and omits chips at seats.
 CREATE TABLE wallets (
     player text NOT NULL,
     seq integer NOT NULL,
@@ -651,7 +651,7 @@ GRANT ALL ON FUNCTION razz_next(counter regclass) TO razz_dealer;
 
 CREATE FUNCTION razz_oldest_dealer() RETURNS bigint
     LANGUAGE sql IMMUTABLE
-    RETURN 27;
+    RETURN 28;
 COMMENT ON FUNCTION razz_oldest_dealer() IS 'The oldest schema whose dealers may use this database. `razz-dealer migrate --finish` raises it.';
 
 CREATE FUNCTION razz_queue_leaf() RETURNS trigger

@@ -194,3 +194,17 @@ test("the books and a statement keep a tournament's payments apart from deposits
   await follow(tab, "prize pool");
   await shows(tab, "#transfers", /To ann.*From ann/s);
 });
+
+test("a player's home page shows cash that comes after a thousand other wallets", async () => {
+  const room = await Room.open();
+  for (let batch = 0; batch < 20; batch++) {
+    const currencies = Array.from({ length: 50 }, (_, number) => `cup-${batch}-${number}`);
+    await Promise.all(currencies.map((currency) => room.api.deposit({ playerId: "ann", amount: 1n, currency })));
+  }
+  await room.api.deposit({ playerId: "ann", amount: 77n, currency: "usd" });
+  const tab = await newTab(await room.visitor("ann"));
+
+  await tab.goto("/");
+
+  await shows(tab, "#balance", /in usd\s+77/);
+});

@@ -110,6 +110,8 @@ test("an export leaves out a damaged hand, and its name says so", async () => {
 
   await tab.goto(`/hands?table=${whole.tableId}`);
   assert.doesNotMatch(await download(tab, "JSON"), /incomplete/);
+  await tab.goto("/hands?table=00000000-0000-4000-8000-00000000dead");
+  await shows(tab, "main", "No table that you may see has the id");
   await tab.goto(`/export/hand.jsonl?table=${damaged.tableId}`);
   await shows(tab, "main", `nothing was exported, because these hands cannot be read: ${damaged.handId}`);
   await expectFault(tab, /503/);

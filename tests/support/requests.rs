@@ -45,10 +45,7 @@ pub fn tournament_settings(currency: &str) -> pb::TableSettings {
     let cash = settings(pb::RulesPreset::Club);
     let tournament = pb::Tournament {
         start_time: Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 }),
-        levels: vec![pb::Level {
-            stakes: Some(pb::Stakes { small_bet: 20, ante: Some(2), ..Default::default() }),
-            duration: None,
-        }],
+        levels: vec![pb::Level { stakes: STAKES, duration: None }],
         ..Default::default()
     };
     let time_to_act = Some(prost_types::Duration { seconds: 60, nanos: 0 });

@@ -24,8 +24,7 @@ struct TableGroups {
 }
 
 pub async fn page(page: &PageContext) -> PageResult {
-    let request = pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() };
-    let wallets = call!(page, wallets.list_wallets(request))?.wallets;
+    let wallets = list_own_wallets(page).await?;
     let tables = load_table_groups(page).await?;
     let closed = list_own_closed_tables(page).await?;
 
@@ -58,6 +57,16 @@ pub async fn page(page: &PageContext) -> PageResult {
         @if tables.seated.is_empty() || page.caller.play_stopped { script type="module" src="/assets/home.js" {} }
     };
     Ok(layout::render_page(page, "The room", &content))
+}
+
+/// Reads all pages, because the wallets of past tournaments can fill the first one.
+async fn list_own_wallets(context: &PageContext) -> PageResult<Vec<pb::Wallet>> {
+    let mut wallets = Vec::new();
+    let mut pages = Pager::new(pb::ListWalletsRequest { all_currencies: true, page_size: 1000, ..Default::default() });
+    while let Some(page) = pages.next(|request| async move { call!(context, wallets.list_wallets(request)) }).await? {
+        wallets.extend(page.wallets);
+    }
+    Ok(wallets)
 }
 
 async fn load_table_groups(context: &PageContext) -> PageResult<TableGroups> {

@@ -22,6 +22,8 @@ struct Matches {
     tables: Vec<pb::TableSummary>,
     /// The page token of the tables that were not searched, or an empty string.
     older: String,
+    /// The IDs of the tables whose names cannot be read.
+    damaged: Vec<String>,
 }
 
 pub async fn page(page: &PageContext) -> PageResult {
@@ -37,7 +39,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     let wallets = ignore_not_found(call!(page, wallets.list_wallets(request)))?.unwrap_or_default().wallets;
     // The text matches a player if they have a wallet.
     let is_player = !wallets.is_empty();
-    let Matches { tables, older } =
+    let Matches { tables, older, damaged } =
         ignore_not_found(find_tables(page, &text.to_lowercase()).await)?.unwrap_or_default();
 
     // If exactly one player or table matches, go straight to its page.
@@ -65,6 +67,7 @@ pub async fn page(page: &PageContext) -> PageResult {
 
     let content = html! {
         h1 { "Search for “" (format::text(text)) "”" }
+        (widgets::damage_notices("table", &damaged))
         (content)
         @if tables.len() >= MAX_TABLES { p.muted { "More tables may match. Enter more of the name." } }
         @if !older.is_empty() {
@@ -115,6 +118,7 @@ async fn find_tables(context: &PageContext, part: &str) -> PageResult<Matches> {
         let Some(page) = all.next(fetch).await? else { break };
         let closed = page.tables.into_iter().filter(|table| table.status() == pb::TableStatus::Closed);
         found.tables.extend(closed.filter(has_name));
+        found.damaged.extend(page.damaged_table_ids);
         found.older = page.next_page_token;
         if found.tables.len() >= MAX_TABLES {
             break;

@@ -1,4 +1,4 @@
-//! Warns of a player, currency or year in a filter that seems mistyped. The dealer would answer with zeros.
+//! Warns of a player, table, currency or year in a filter that seems mistyped. The dealer would answer with zeros.
 //!
 //! A call that fails gives no warning, because the page's own call reports invalid values and outages.
 
@@ -7,6 +7,7 @@ use jiff::civil::Date;
 use maud::{Markup, html};
 
 use super::days::usual_periods;
+use crate::client::ProblemKind;
 use crate::console::context::PageContext;
 use crate::console::html::format;
 use crate::pb;
@@ -20,6 +21,7 @@ pub async fn render_warnings(page: &PageContext, names: &[&str]) -> Markup {
         match name {
             _ if value.is_empty() => {}
             "player" | "id" | "a" | "b" => warnings.extend(check_player(page, value).await),
+            "table" => warnings.extend(check_table(page, value).await),
             "currency" => warnings.extend(check_currency(page, value).await),
             _ => {}
         }
@@ -35,6 +37,12 @@ async fn check_player(page: &PageContext, id: String) -> Option<String> {
     let warning = format!("No player with the id “{id}” has a wallet. Check the spelling, and upper and lower case.");
     let request = pb::ListWalletsRequest { player_id: id, all_currencies: true, page_size: 1, ..Default::default() };
     call!(page, wallets.list_wallets(request)).ok()?.wallets.is_empty().then_some(warning)
+}
+
+async fn check_table(page: &PageContext, table_id: String) -> Option<String> {
+    let warning = format!("No table that you may see has the id “{table_id}”.");
+    let request = pb::GetTableRequest { table_id, as_player: page.impersonated_player_id() };
+    (call!(page, tables.get_table(request)).err()?.kind == ProblemKind::NotFound).then_some(warning)
 }
 
 async fn check_currency(page: &PageContext, currency: String) -> Option<String> {

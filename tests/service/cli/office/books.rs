@@ -166,7 +166,7 @@ async fn balances_count_only_earlier_transfers_of_players(db: &TestDb) {
     );
     assert_eq!(office.column("report balances --at 2025-04-01", "total"), [1196, 30]);
     assert_eq!(office.column("report balances --at 2025-04-01 --currency eur", "total"), [7]);
-    assert_eq!(office.column("report balances --at 2025-04-01 --currency ur", "total"), [""; 0]);
+    assert_contains(&office.run("report balances --at 2025-04-01 --currency ur", 2).err, &["check the spelling"]);
 }
 
 async fn payments_are_listed_by_period_currency_and_caller(db: &TestDb) {

@@ -22,6 +22,7 @@ async fn screens_and_lists_of_one_player_cover_all_currencies() {
         server.client.tables.take_seat(take_seat(seat, 200)).await.expect("a seat");
     }
     server.deal().await;
+    server.deposit(3, 1).await;
     let office = OfficeCli(server.address());
     let mut cases = vec![("payments".to_owned(), true), ("payments --csv".to_owned(), false)];
     for list in ["tables", "hands", "wallets"] {

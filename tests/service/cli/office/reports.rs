@@ -2,11 +2,18 @@
 
 use razz_dealer::pb::{self, RulesPreset::Pokerstars};
 use serde_json::json;
-use support::requests::{TABLE, leave_seat, settings, take_seat};
+use support::requests::{TABLE, deposit, leave_seat, settings, take_seat};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
 use super::{OfficeCli, assert_contains};
+use crate::reports::compare::wait_for_reports;
+
+/// Gives the room a currency in which nobody has played.
+async fn deposit_play_money(server: &mut TestServer) {
+    let request = pb::DepositRequest { currency: "play".to_owned(), ..deposit(9, 1) };
+    server.client.wallets.deposit(request).await.expect("a deposit");
+}
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs an optimised build: tests/run"]
@@ -30,6 +37,7 @@ async fn report_figures_match_the_hands_played() {
     let rake = 2 * BUY_IN - stacks[0] - stacks[1];
     assert!(rake > 0);
     server.client.tables.leave_seat(leave_seat(1)).await.expect("left");
+    deposit_play_money(&mut server).await;
 
     server.stop().await;
     let serve = db.serve();
@@ -87,6 +95,8 @@ async fn chip_dumping_is_visible_in_reports() {
     let db = TestDb::sqlite();
     let mut server = TestServer::with_store(db.store().await).await;
     let hands = crate::reports::quick_losses::play_chip_dump(&mut server).await;
+    deposit_play_money(&mut server).await;
+    wait_for_reports(&mut server.client).await;
     let office = OfficeCli(server.address());
 
     // Both players bought in for 800 chips, and player 1 lost 434 of them to player 2 in 14 hands.

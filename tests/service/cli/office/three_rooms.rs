@@ -44,7 +44,7 @@ const OF_ONE_CURRENCY: [(&str, &str); 16] = [
 /// The commands that cover all currencies unless one is given.
 const OF_ALL_CURRENCIES: [(&str, &str); 9] = [
     ("tables", "player-1"),
-    ("hands", "player-1"),
+    ("hands", "settled"),
     ("wallets", "player-1"),
     ("transfers --player player-1 --csv", "deposit,200"),
     ("payments", "player-1"),
