@@ -4,7 +4,7 @@ use clap::{Arg, Command};
 
 /// The option groups: a heading, the options that `-h` shows, and the options that only `--help` shows. Ungrouped
 /// options are listed first.
-const GROUPS: [(&str, &str, &str); 10] = [
+const GROUPS: [(&str, &str, &str); 11] = [
     ("Connection", "connect ca token-file", "certificate certificate-key timeout"),
     ("Keys", "key-file tlog-key-file", "old-verifier-key witness-file"),
     ("TLS", "tls-certificate tls-key", "client-ca plain-http"),
@@ -17,6 +17,7 @@ const GROUPS: [(&str, &str, &str); 10] = [
         "migrate owner-database database-pooler database-connections database-writers database-timeout-ms \
          database-wait-ms",
     ),
+    ("Currencies", "", "cash-currency"),
     ("Webhooks", "", "webhook-url webhook-secret-file webhook-from-now webhook-allow-http webhook-timeout-ms"),
     ("Outgoing proxy", "", "https-proxy no-proxy"),
     (
@@ -45,7 +46,8 @@ pub(super) fn group_by_heading(mut command: Command) -> Command {
         for (order, name) in common.split_whitespace().chain(rare.split_whitespace()).enumerate() {
             let found = command.get_arguments().find(|arg| arg.get_long() == Some(name));
             let Some(id) = found.map(Arg::get_id).cloned() else { continue };
-            let is_common = order < common.split_whitespace().count() || (is_init && name == "owner-database");
+            let is_common = order < common.split_whitespace().count()
+                || (is_init && matches!(name, "owner-database" | "cash-currency"));
             // `mut_arg` also moves the option to the end, which puts the headings in order.
             command = command.mut_arg(id, |arg| {
                 // Set the long help text, because manual pages need it to describe an option that is hidden from `-h`.
