@@ -57,15 +57,16 @@ impl RoomCurrencies {
     /// nothing to list.
     pub fn describe(&self, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
         let names: Vec<&str> = self.cash.iter().map(|cash| cash.name.as_str()).filter(|name| is_wanted(name)).collect();
-        let named =
+        let shown =
             names.iter().take(MAX_NAMED).map(|name| if name.is_empty() { "the default currency" } else { name });
 
-        let mut parts: Vec<String> = named.map(str::to_owned).collect();
+        let mut parts: Vec<String> = shown.map(str::to_owned).collect();
         parts.extend((names.len() > MAX_NAMED).then(|| format!("{} more", names.len() - MAX_NAMED)));
+        let and = if parts.is_empty() { "" } else { "and " };
         parts.extend(match self.tournament_count {
             0 => None,
-            1 => Some("the chips of 1 tournament".to_owned()),
-            count => Some(format!("the chips of {count} tournaments")),
+            1 => Some(format!("{and}the chips of 1 tournament")),
+            count => Some(format!("{and}the chips of {count} tournaments")),
         });
         (!parts.is_empty()).then(|| parts.join(", "))
     }

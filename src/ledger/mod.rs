@@ -9,6 +9,7 @@ mod wallet_key;
 
 pub use ids::{HandId, Seq, TableId};
 pub(crate) use internal::*;
+pub(crate) use wallet_key::POOL_IN_KEY;
 pub use wallet_key::WalletKey;
 
 /// What the tests need beyond the public API.

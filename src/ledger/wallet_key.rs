@@ -8,7 +8,7 @@ use crate::engine::{Currency, PlayerId};
 
 /// The prize pool's ID in a key. A space would begin the currency, so the character U+007F replaces it. No player's ID
 /// has that character either. `books.sql` and `deploy/views.sql` repeat this text.
-const POOL_IN_KEY: &str = "prize\x7fpool";
+pub(crate) const POOL_IN_KEY: &str = "prize\x7fpool";
 
 /// Identifies a player's wallet in one currency. Its text is the player's ID, a space and the name of the currency, or
 /// just the ID in the default currency. Players' IDs contain no spaces, so two keys never collide.

@@ -69,8 +69,8 @@ pub(crate) const CURRENT_BOOKS: &[Column<pb::CurrencyBooks>] = &[
     visible_column("at_seats", "At seats", |books| Integer(books.at_seats)),
     visible_column("uncollected_rake", "Uncollected", |books| Integer(books.uncollected_rake)),
     visible_column("in_house_wallet", "House", |books| Integer(books.in_house_wallet)),
-    rare_column("in_prize_pool", "Prize pool", |books| Integer(books.in_prize_pool)),
     visible_column("difference", "Difference", |books| Integer(books.difference)),
+    rare_column("in_prize_pool", "Prize pool", |books| Integer(books.in_prize_pool)),
 ];
 
 pub(crate) const STATEMENT: &[Column<pb::StatementRow>] = &[

@@ -106,7 +106,7 @@ impl Movements {
                 let sum = &mut self.payments[purpose as usize - 1];
                 match purpose.parties() {
                     (_, Party::Player) if Party::of(player) == Party::Player => *sum += gain,
-                    (payer, payee) if payee != Party::Player && Party::of(player) == payer => *sum -= gain,
+                    (from, to) if to != Party::Player && Party::of(player) == from => *sum -= gain,
                     _ => {}
                 }
             }
@@ -153,13 +153,13 @@ impl PeriodBooks {
         PeriodBooks { period, zone, read_at, before: empty, during: empty, by_day: BTreeMap::new() }
     }
 
-    fn build_row(&self, day: Option<Date>, period: Period, opening: Balances, movements: Movements) -> BooksRow {
+    fn build_row(&self, day: Option<Date>, period: Period, opening: Balances, movements: &Movements) -> BooksRow {
         let finality = self.read_at.finality_until(period.0.end);
-        BooksRow { day, period, finality, opening, movements }
+        BooksRow { day, period, finality, opening, movements: *movements }
     }
 
     pub(crate) fn total(&self) -> BooksRow {
-        self.build_row(None, self.period.clone(), self.before.change, self.during)
+        self.build_row(None, self.period.clone(), self.before.change, &self.during)
     }
 
     /// Returns a row for each day, or only the total if there is no time zone.
@@ -174,7 +174,7 @@ impl PeriodBooks {
         let mut rows = Vec::new();
         for (day, movements) in by_day {
             let opening = rows.last().map_or(self.before.change, BooksRow::closing);
-            rows.push(self.build_row(Some(day), self.period.part_on(day, zone), opening, movements));
+            rows.push(self.build_row(Some(day), self.period.part_on(day, zone), opening, &movements));
         }
         rows
     }

@@ -18,7 +18,7 @@ const BATCH: usize = 1000;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct RoomCurrency {
     pub currency: Currency,
-    /// Whether it has tournament tables but no cash table, and is neither declared nor the default one.
+    /// Whether it has tournament tables but no cash table or prize pool, and is neither declared nor the default one.
     pub is_tournament: bool,
     pub is_declared: bool,
     pub has_table: bool,
@@ -63,10 +63,10 @@ impl Catalogue {
             self.read_new_tables(store, &uses).await?;
 
             let kinds = self.kinds.lock();
-            for CurrencyUse { name, has_wallet, tables } in uses {
+            for CurrencyUse { name, has_wallet, has_pool, tables } in uses {
                 let Some(currency) = Currency::new(&name) else { continue };
                 let (is_declared, has_table) = (self.declared.contains(&currency), tables > 0);
-                let is_tournament = has_table && kinds.get(&name).is_some_and(|(_, is_tournament)| *is_tournament);
+                let is_tournament = has_table && !has_pool && kinds.get(&name).is_some_and(|(_, all)| *all);
                 if has_wallet || has_table || is_declared {
                     found.push(RoomCurrency { currency, is_tournament, is_declared, has_table });
                 }

@@ -1,5 +1,7 @@
 //! Selects the currency of a command that covers only one, and refuses one that would give a false answer of zero.
 
+use std::sync::Once;
+
 use anyhow::{Context, bail};
 
 use crate::cli::output::warn;
@@ -84,9 +86,10 @@ impl SelectedCurrency {
         Ok(SelectedCurrency { name: name.to_owned(), is_given: given.is_some(), room })
     }
 
-    /// Warns of the currencies that are left out, unless the user has chosen one. The trial is worth a word only if
-    /// the output is empty.
+    /// Warns once of the currencies that are left out, unless the user has chosen one. The trial is worth a word only
+    /// if the output is empty.
     pub fn warn_of_others(&self, is_empty: bool) {
+        static WARNING: Once = Once::new();
         let is_omitted = |name: &str| name != self.name && (is_empty || name != Currency::TRIAL);
         let Some(others) = self.room.describe(is_omitted).filter(|_| !self.is_given) else { return };
         let (covered, option) = if self.name.is_empty() {
@@ -94,9 +97,11 @@ impl SelectedCurrency {
         } else {
             (&*self.name, format!("--currency {}", self.name))
         };
-        warn(&format!(
-            "this covers only {covered}, but the room also uses {others}: choose one with --currency. {option} \
-             chooses this one"
-        ));
+        WARNING.call_once(|| {
+            warn(&format!(
+                "this covers only {covered}, but the room also uses {others}: choose one with --currency. {option} \
+                 chooses this one"
+            ));
+        });
     }
 }

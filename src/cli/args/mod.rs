@@ -47,7 +47,8 @@ pub(super) fn parse_table(text: &str) -> Result<TableId, String> {
 }
 
 pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
-    Currency::new(text).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
+    let name = if text == Currency::DEFAULT_LABEL { "" } else { text };
+    Currency::new(name).ok_or_else(|| format!("expected {}", Currency::EXPECTED))
 }
 
 pub(super) fn parse_chips(text: &str) -> Result<i64, &'static str> {

@@ -296,6 +296,9 @@ pub(in crate::cli) struct PaymentsArgs {
     /// Filter by the name in the caller's token or certificate.
     #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     caller: Option<String>,
+    /// Also list the payments between wallets, such as bonuses, entries and prizes.
+    #[arg(long)]
+    all_types: bool,
     #[command(flatten)]
     currency: ListCurrencyArgs,
     #[command(flatten)]
@@ -320,7 +323,7 @@ pub(in crate::cli) async fn list_payments(args: &PaymentsArgs) -> anyhow::Result
         currency: currency.unwrap_or_default().to_owned(),
         all_currencies: currency.is_none(),
         caller_name: args.caller.clone().unwrap_or_default(),
-        include_house_payments: args.caller.is_some(),
+        include_house_payments: args.all_types || args.caller.is_some(),
         ..Default::default()
     };
     let (_, pages) = service.list(request, args.list.limit()).await?;

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
-use super::{books, downloads, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, wallets};
-use crate::client::Pager;
+use super::{
+    books, downloads, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, typos, wallets,
+};
+use crate::client::{Pager, Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
 use crate::ledger::Party;
@@ -28,6 +30,7 @@ macro_rules! lists {
         pub fn file<'a>($context: &'a PageContext, name: &str) -> BoxFuture<'a, PageResult> {
             match name.strip_suffix(".csv") {
                 $(Some($name) => async move {
+                    refuse_unknown_currency($context).await?;
                     let mut request = $request;
                     let mut sheet = CsvBuilder::from($columns);
                     (request.page_size, request.page_token) = (PAGE_SIZE, String::new());
@@ -82,6 +85,13 @@ lists! {
         => (page.pairs.into_iter().flat_map(reports::suspicion_rows), is_report_complete(page.coverage));
     "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::quick_losses_request(context)?)
         => (page.losses, is_report_complete(page.coverage));
+}
+
+/// A file has no place for a warning, and its zeros would look like an answer.
+async fn refuse_unknown_currency(page: &PageContext) -> PageResult<()> {
+    let currency = page.param("currency");
+    let warning = if currency.is_empty() { None } else { typos::check_currency(page, currency).await };
+    warning.map_or(Ok(()), |why| Err(Problem::new(ProblemKind::Refused, why)))
 }
 
 /// The list of one player's hands also has their result, as on the screen.

@@ -148,15 +148,12 @@ async fn fetch_books(page: &PageContext) -> PageResult<(pb::CurrencyBooks, Vec<(
         all.iter().filter(|it| it.difference != 0).map(|it| (it.currency.clone(), it.difference)).collect();
 
     let currency = page.param("currency");
-    let shown = match all.into_iter().find(|books| books.currency == currency) {
-        Some(books) => books,
-        // The list of other currencies has a limit.
-        None => {
-            let request = pb::GetBooksRequest { currency: currency.clone(), all_currencies: false };
-            split_current_books(&currency, call!(page, reports.get_books(request))?).remove(0)
-        }
-    };
-    Ok((shown, differences))
+    if let Some(books) = all.into_iter().find(|books| books.currency == currency) {
+        return Ok((books, differences));
+    }
+    // The list of other currencies has a limit.
+    let request = pb::GetBooksRequest { currency: currency.clone(), all_currencies: false };
+    Ok((split_current_books(&currency, call!(page, reports.get_books(request))?).remove(0), differences))
 }
 
 async fn render_books(page: &PageContext) -> PageResult<Markup> {

@@ -45,7 +45,7 @@ async fn check_table(page: &PageContext, table_id: String) -> Option<String> {
     (call!(page, tables.get_table(request)).err()?.kind == ProblemKind::NotFound).then_some(warning)
 }
 
-async fn check_currency(page: &PageContext, currency: String) -> Option<String> {
+pub async fn check_currency(page: &PageContext, currency: String) -> Option<String> {
     if page.currencies.names.contains(&currency) {
         return None;
     }

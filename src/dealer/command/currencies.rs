@@ -1,21 +1,27 @@
 //! Keeps a room that has declared its cash currencies from gaining another by a typing error. Chips that exist can
-//! always move and leave, and a restore repeats whatever was once booked.
+//! always be played and leave, and a restore repeats whatever was once booked.
 
 use super::context::RequestContext;
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, InvalidFields};
 use crate::engine::{Currency, TableSettings};
+use crate::ledger::{Purpose, Transfer, TransferKind};
 use crate::record::REPEATED;
 
 impl Dealer {
-    /// Returns the refusal of a deposit in `currency`, if the room must not take it.
-    pub(super) async fn refuse_deposit_in(
+    /// Returns the refusal of a deposit or of a payment into the pool, if the room must not take it in its currency.
+    pub(super) async fn refuse_currency_of(
         &self,
-        currency: &Currency,
+        Transfer { currency, kind, .. }: &Transfer,
         context: &RequestContext,
     ) -> Result<Option<InvalidFields>, DealerError> {
-        if self.takes_cash_in(currency) || context.trace == REPEATED {
-            return Ok(None);
+        match kind {
+            _ if self.takes_cash_in(currency) || context.trace == REPEATED => return Ok(None),
+            TransferKind::Paid(Purpose::Entry | Purpose::Guarantee) => {
+                return Ok(Some(InvalidFields::one("currency", self.describe_declared())));
+            }
+            TransferKind::Deposit => {}
+            _ => return Ok(None),
         }
         let found = self.catalogue.list(self.store().parts().currencies, [currency.clone()].into()).await?;
         let expected = format!("{}, or the currency of a tournament that has a table", self.describe_declared());

@@ -68,8 +68,7 @@ impl Dealer {
         let other_key = transfer.other_side().map(|side| side.wallet());
         let _guard = self.wallet_locks.lock(other_key.as_ref().unwrap_or(wallet_key)).await?;
 
-        let is_deposit = transfer.kind == TransferKind::Deposit;
-        if is_deposit && let Some(refusal) = self.refuse_deposit_in(&transfer.currency, context).await? {
+        if let Some(refusal) = self.refuse_currency_of(transfer, context).await? {
             let (epoch, _) = state.store.wallet(wallet_key).await?;
             let original = find_original_payment(state, wallet_key, epoch, context, hash).await?;
             return original.ok_or(DealerError::Invalid(refusal));

@@ -12,6 +12,8 @@ pub struct CurrencyUse {
     pub name: String,
     /// Whether it has a wallet.
     pub has_wallet: bool,
+    /// Whether the prize pool has a wallet in it. For the default currency, it is false.
+    pub has_pool: bool,
     /// The number of its tables, up to the limit of the query. For the default currency, it is at most 1.
     pub tables: u64,
 }
@@ -34,7 +36,7 @@ pub trait CurrencyLists: Send + Sync {
 }
 
 impl CurrencyUse {
-    pub(in crate::store) fn from_row((name, has_wallet, tables): (String, bool, i64)) -> CurrencyUse {
-        CurrencyUse { name, has_wallet, tables: tables.unsigned_abs() }
+    pub(in crate::store) fn from_row((name, has_wallet, tables, has_pool): (String, bool, i64, bool)) -> CurrencyUse {
+        CurrencyUse { name, has_wallet, has_pool, tables: tables.unsigned_abs() }
     }
 }

@@ -5,6 +5,7 @@ use async_trait::async_trait;
 use sqlx::query_as;
 
 use super::PostgresStore;
+use crate::ledger::POOL_IN_KEY;
 use crate::store::interface::{CurrencyLists, CurrencyUse, StoreError};
 
 /// Steps from each name to the next one in the index.
@@ -33,7 +34,7 @@ const USES: &str = "\
         ELSE (SELECT count(*) FROM ( \
             SELECT FROM tables WHERE currency = name AND currency <> '' ORDER BY created_at, id LIMIT $2 \
         ) AS first) \
-    END \
+    END, (SELECT true FROM wallets WHERE player = $3 || ' ' || name) IS NOT NULL \
     FROM unnest($1::text[]) AS name";
 
 const FIRST_RECORDS: &str = "\
@@ -54,7 +55,7 @@ impl CurrencyLists for PostgresStore {
     }
 
     async fn currency_uses(&self, names: &[String], limit: u32) -> Result<Vec<CurrencyUse>, StoreError> {
-        let query = || query_as(USES).bind(names.to_vec()).bind(i64::from(limit));
+        let query = || query_as(USES).bind(names.to_vec()).bind(i64::from(limit)).bind(POOL_IN_KEY);
         Ok(self.shares.lists.read_in_index_order(query).await?.into_iter().map(CurrencyUse::from_row).collect())
     }
 

@@ -5,6 +5,7 @@ use serde_json::json;
 use sqlx::query_as;
 
 use super::SqliteStore;
+use crate::ledger::POOL_IN_KEY;
 use crate::store::interface::{CurrencyLists, CurrencyUse, StoreError};
 
 /// Steps from each name to the next one in the index.
@@ -30,7 +31,7 @@ const USES: &str = "\
     END, CASE asked.value \
         WHEN '' THEN EXISTS (SELECT 1 FROM tables WHERE currency = '') \
         ELSE (SELECT count(*) FROM (SELECT 1 FROM tables WHERE currency = asked.value LIMIT ?2)) \
-    END \
+    END, EXISTS (SELECT 1 FROM wallets WHERE player = ?3 || ' ' || asked.value) \
     FROM json_each(?1) AS asked";
 
 const FIRST_RECORDS: &str = "\
@@ -48,7 +49,8 @@ impl CurrencyLists for SqliteStore {
     }
 
     async fn currency_uses(&self, names: &[String], limit: u32) -> Result<Vec<CurrencyUse>, StoreError> {
-        let rows = self.read_list_page(query_as(USES).bind(json!(names).to_string()).bind(limit)).await?;
+        let query = query_as(USES).bind(json!(names).to_string()).bind(limit).bind(POOL_IN_KEY);
+        let rows = self.read_list_page(query).await?;
         Ok(rows.into_iter().map(CurrencyUse::from_row).collect())
     }
 

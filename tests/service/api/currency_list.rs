@@ -3,6 +3,7 @@
 use razz_dealer::internal::client::{Client, reason};
 use razz_dealer::pb::{self, RulesPreset::Club};
 use support::command::{ServeProcess, command};
+use support::payments::Payment;
 use support::requests::{create, deposit, settings, tournament_settings, withdraw};
 use support::test_dealer::TestDb;
 use tonic::Status;
@@ -17,6 +18,11 @@ fn new_table(number: u32, currency: &str, is_tournament: bool) -> pb::CreateTabl
     let cash = pb::TableSettings { currency: currency.to_owned(), ..settings(Club) };
     let id = format!("0198c0de-0000-7000-8000-{number:012}");
     create(&id, if is_tournament { tournament_settings(currency) } else { cash })
+}
+
+async fn enter(client: &mut Client, number: i32, currency: &str) -> Result<(), Status> {
+    let entry = Payment::new(pb::TransferType::Entry, &format!("player-{number}"), 1);
+    Payment { currency: currency.to_owned(), ..entry }.send(client).await.map(drop)
 }
 
 /// Returns the names, with `?` after a tournament's and `!` after a declared one, and the number of tournaments.
@@ -74,6 +80,11 @@ async fn currency_is_a_tournaments_until_it_has_a_cash_table(db: &TestDb) {
 
     client.tables.create_table(new_table(6, "cup", false)).await.expect("a table");
     assert_eq!(list(client, all()).await, (",a-b,a_b,cup,eur,open?,usd".to_owned(), 1));
+
+    // A tournament's table in the currency of its entries must not hide that money.
+    enter(client, 1, "eur").await.expect("an entry");
+    client.tables.create_table(new_table(7, "eur", true)).await.expect("a table");
+    assert_eq!(list(client, all()).await, (",a-b,a_b,cup,eur,open?,usd".to_owned(), 1));
 }
 
 async fn declared_room_takes_no_other_cash(db: &TestDb) {
@@ -108,6 +119,9 @@ async fn declared_room_takes_no_other_cash(db: &TestDb) {
         assert_eq!(refused.map(|is_refused| !is_refused), expected, "{currency:?}");
     }
 
+    for (currency, is_taken) in [("eur", true), ("cup", false), ("eru", false)] {
+        assert_eq!(is_refused(enter(client, 2, currency).await), !is_taken, "{currency}");
+    }
     assert!(pay_in(client, 2, "eru").await.expect_err("a slip").message().contains(r#"("eur" or "usd")"#));
     client.wallets.deposit(old_deposit).await.expect("a retry");
     client.tables.create_table(old_table).await.expect("a retry");

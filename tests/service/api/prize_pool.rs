@@ -218,7 +218,7 @@ async fn two_dealers_book_payments_in_all_directions_without_a_deadlock() {
         calls.spawn(async move {
             // Payments that contend for three wallets can use up the dealer's own attempts.
             while let Err(status) = payment.clone().send(&mut client).await {
-                assert!(matches!(status.code(), tonic::Code::Unavailable | tonic::Code::Aborted), "{status}");
+                assert!(["CONFLICT", "OVERLOADED"].contains(&&*reason(&status)), "{status}");
             }
         });
     }

@@ -47,7 +47,7 @@ const OF_ALL_CURRENCIES: [(&str, &str); 9] = [
     ("hands", "settled"),
     ("wallets", "player-1"),
     ("transfers --player player-1 --csv", "deposit,200"),
-    ("payments", "player-1"),
+    ("payments --all-types", "player-1"),
     ("report books", " 600"),
     ("report books --csv", "600,"),
     ("report books --json", r#""deposits":600"#),
@@ -80,11 +80,16 @@ const PAGES: [(&str, &str); 22] = [
 ];
 
 async fn get(address: SocketAddr, path: &str) -> String {
+    let response = fetch(address, path).await;
+    assert!(response.lines().next().is_some_and(|status| status.contains(" 200 ")), "{path}: {response}");
+    response
+}
+
+async fn fetch(address: SocketAddr, path: &str) -> String {
     let mut socket = tokio::net::TcpStream::connect(address).await.expect("somebody listens");
     socket.write_all(format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes()).await.expect("written");
     let mut response = String::new();
     socket.read_to_string(&mut response).with_timeout("the end of the answer").await.expect("text");
-    assert!(response.lines().next().is_some_and(|status| status.contains(" 200 ")), "{path}: {response}");
     response
 }
 
@@ -175,6 +180,8 @@ async fn check_pages(console: SocketAddr, cash: &[&str]) {
             assert!(!page[..field].contains("<summary>More"), "{path} hides its currency");
         }
     }
+    let mistyped = fetch(console, "/books.csv?currency=eru").await;
+    assert!(mistyped.contains("Check the spelling") && !mistyped.contains("text/csv"), "{mistyped}");
 }
 
 /// Returns the metric of each query in the dashboard that counts chips. Each must keep the currencies apart.

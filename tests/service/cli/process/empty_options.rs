@@ -10,7 +10,7 @@ use super::error_hints::WorkDir;
 /// The options for which an empty value counts as unset, apart from switches. All others must refuse it.
 const UNSET_IF_EMPTY: &str = "token-issuer token-roles-claim token-client-id console tlog-key-file old-verifier-key \
                               webhook-url webhook-secret-file https-proxy no-proxy otlp-endpoint metrics-listen log \
-                              witness-file";
+                              witness-file cash-currency";
 
 /// Runs `config print --strict`, which makes the checks of `serve`.
 fn check_config(file: &str, variables: &[(&str, &str)], options: &[&str]) -> RunOutput {
