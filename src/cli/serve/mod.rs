@@ -19,7 +19,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use futures_util::FutureExt;
-use futures_util::future::{OptionFuture, maybe_done};
+use futures_util::future::{MaybeDone, OptionFuture, maybe_done};
 
 use super::args::database;
 use super::args::witness::WitnessOptions;
@@ -163,6 +163,8 @@ impl Room {
         };
 
         let Some(hold) = listeners.serve_during(play_until_held).await.unwrap_or(Ok(None))? else {
+            // Nothing polls the guard any more, so it must not keep a connection that the last steps need.
+            may_exit.set(MaybeDone::Gone);
             let stop_webhooks = OptionFuture::from(webhooks.map(Webhooks::stop));
             tokio::join!(log::flush_on_shutdown(self.dealer.log()), stop_webhooks);
             if let Some((file, key)) = &self.witness {
