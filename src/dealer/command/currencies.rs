@@ -30,11 +30,11 @@ impl Dealer {
 
     /// Checks that the currency of a new table suits its kind.
     pub(super) fn check_currency_of_table(&self, settings: &TableSettings) -> Result<(), InvalidFields> {
-        let (currency, declared) = (&settings.currency, self.catalogue.declared());
+        let currency = &settings.currency;
         let expected = match settings.tournament {
             None if !self.takes_cash_in(currency) => self.describe_declared(),
-            Some(_) if declared.contains(currency) || currency.is_default() && !declared.is_empty() => {
-                "a new name for the tournament's chips, and neither a cash currency nor the default one".to_owned()
+            Some(_) if self.catalogue.declared().contains(currency) => {
+                "a new name for the tournament's chips, and not a cash currency".to_owned()
             }
             _ => return Ok(()),
         };

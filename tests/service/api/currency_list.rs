@@ -64,7 +64,7 @@ async fn currency_is_a_tournaments_until_it_has_a_cash_table(db: &TestDb) {
     assert_eq!(list(client, all()).await, ("a-b,a_b,cup,eur".to_owned(), 0));
 
     for (number, currency, is_tournament) in
-        [(1, "cup", true), (2, "cup", true), (3, "open", true), (4, "usd", false), (5, "", true)]
+        [(1, "cup", true), (2, "cup", true), (3, "open", true), (4, "usd", false), (5, "", false)]
     {
         client.tables.create_table(new_table(number, currency, is_tournament)).await.expect("a table");
     }
