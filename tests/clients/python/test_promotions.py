@@ -23,10 +23,13 @@ def code(language):
 
 
 class Promotions(unittest.TestCase):
+    currency = ""
+
     def setUp(self):
         self.sandbox = self.enterContext(razz.Sandbox())
         self.dealer, self.page = self.sandbox.client, {}
         exec(code("python"), self.page)
+        self.page["CURRENCY"] = self.currency
 
         # All three go all-in, so the pot of 600 pays 60 in rake.
         table = self.table = str(uuid4())
@@ -34,9 +37,10 @@ class Promotions(unittest.TestCase):
         settings = razz.TableSettings(
             stakes={"small_bet": 100}, rake={"amount": 1, "step": 10}, rules={"preset": razz.RULES_PRESET_FULL_TILT}
         )
+        settings.currency = self.currency
         self.dealer.create_table(table_id=table, settings=settings)
         for seat, player in enumerate(CARDS, 1):
-            self.dealer.deposit(player_id=player, amount=200)
+            self.dealer.deposit(player_id=player, amount=200, currency=self.currency)
             self.dealer.take_seat(table_id=table, player_id=player, seat=seat, buy_in=200)
         seats = [razz.ScriptedSeat(seat=seat, cards=cards.split()) for seat, cards in enumerate(CARDS.values(), 1)]
         self.dealer.script_hand(table_id=table, hand_number=1, seats=seats)
@@ -46,11 +50,12 @@ class Promotions(unittest.TestCase):
             hand = self.dealer.act(hand_id=hand.hand_id, player_id=player, expected_seq=hand.seq, action=action).hand
 
     def balances(self):
-        return [self.dealer.get_wallet(player_id=player).wallet.balance for player in [*CARDS, "house"]]
+        wallets = [self.dealer.get_wallet(player_id=player, currency=self.currency) for player in [*CARDS, "house"]]
+        return [response.wallet.balance for response in wallets]
 
     def wait_for_reports(self):
         deadline = time.monotonic() + DEADLINE_SECONDS
-        while self.dealer.list_results().hand_count == 0 or self.dealer.list_results().coverage.pending_count:
+        while (it := self.dealer.list_results(currency=self.currency)).hand_count == 0 or it.coverage.pending_count:
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.05)
 
@@ -83,10 +88,10 @@ class Promotions(unittest.TestCase):
         self.pay_rakeback()
 
         self.assertEqual(self.balances(), [540 + 6, 6, 6, 60 - 18])
-        self.assertEqual(self.dealer.get_books().deposits, 600)
+        self.assertEqual(self.dealer.get_books(currency=self.currency).deposits, 600)
 
     def test_only_the_six_low_that_lost_is_paid(self):
-        self.dealer.deposit(player_id="house", amount=2000)
+        self.dealer.deposit(player_id="house", amount=2000, currency=self.currency)
         with self.dealer.watch_log() as stream:
             hand = next(entry.hand for message in stream for entry in message.entries if entry.HasField("hand"))
 
@@ -95,6 +100,15 @@ class Promotions(unittest.TestCase):
 
         self.assertEqual([player.low_rank for player in hand.players], [1, 6, 7])
         self.assertEqual(self.balances(), [0, 500, 0, 1500])
+
+
+class PromotionsInEuros(Promotions):
+    currency = "eur"
+
+    def test_rakeback_refuses_a_currency_that_the_room_does_not_use(self):
+        self.page["CURRENCY"] = ""
+
+        self.assertRaisesRegex(RuntimeError, r"one of \['eur'\]", self.pay_rakeback, days_ago=9)
 
     def test_the_regulator_can_verify_the_files(self):
         folder = Path(self.enterContext(TemporaryDirectory()))
