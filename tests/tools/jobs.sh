@@ -91,7 +91,8 @@ check_verifiers() {
 
 check_console() {
     needs "the tests of the console" npm chromium
-    tests/clients/within 1800 tests/console/run
+    # Each test has its own limit. This one only ends a run that hangs, so a busy machine must not reach it.
+    tests/clients/within 4800 tests/console/run
 }
 
 check_generated_pages() {
