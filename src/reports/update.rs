@@ -23,6 +23,11 @@ const UPDATE_INTERVAL: Duration = Duration::from_secs(2);
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The approximate maximum number of entries per transaction. On SQLite, commands wait for that transaction.
 const BATCH_ENTRIES: u64 = 512;
+/// On Postgres, a batch takes up to this many entries, as long as they change fewer than `BATCH_SUMS` sums. Busy tables
+/// add to the same sums again and again, and each batch writes each of its sums once.
+const LONG_BATCH_ENTRIES: u64 = 4_096;
+/// About as many sums as `BATCH_ENTRIES` hands of different players change.
+const BATCH_SUMS: usize = 6_000;
 
 /// A process's handle for updating and reading the reports of a database.
 #[derive(Clone)]
@@ -171,8 +176,7 @@ impl Reports {
 
         while cursor.head.size < target.size {
             let mut batch = Batch::default();
-            let end = target.size.min(cursor.head.size + BATCH_ENTRIES);
-            while feed.cursor().size < end {
+            while feed.cursor().size < target.size.min(cursor.head.size + self.entry_limit(&batch)) {
                 for entry in feed.read_next_page().await? {
                     count::add_log_entry(&mut batch, entry.index(), &entry.content);
                 }
@@ -185,6 +189,11 @@ impl Reports {
             record_progress(cursor.head.size);
         }
         Ok(UpdateOutcome::Done)
+    }
+
+    fn entry_limit(&self, batch: &Batch) -> u64 {
+        let has_room = self.log.store().is_shared() && batch.sums.len() + batch.totals.len() < BATCH_SUMS;
+        if has_room { LONG_BATCH_ENTRIES } else { BATCH_ENTRIES }
     }
 
     /// Opens the feed at the stored cursor. Returns `None` if the stored reports must be rebuilt instead.
