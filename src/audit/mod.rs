@@ -26,7 +26,7 @@ pub(crate) use internal::*;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
-    pub use super::context::{Extent, Scope};
+    pub use super::context::{Extent, Pace, Scope};
     pub use super::data::{Baselines, Report, Witness};
     pub use super::entry::{IntactTable, VerifyTableError, check, check_since, verify_table};
 }

@@ -1,9 +1,11 @@
 //! Shows the progress of a long task on standard error: as a bar on a terminal, and as an occasional line in a
 //! service's log. Anywhere else it is left out, because cron mails all output.
 
+use std::fmt::Write;
 use std::time::Duration;
 
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use tokio::task::JoinSet;
 
 use crate::cli::output::warn;
 use crate::os;
@@ -13,6 +15,7 @@ use crate::os;
 const FIRST_INTERVAL: Duration = Duration::from_secs(2);
 const MAX_INTERVAL: Duration = Duration::from_mins(1);
 
+#[derive(Clone)]
 pub(super) struct ProgressMeter {
     bar: ProgressBar,
     /// What is done to the items, such as "checked".
@@ -29,8 +32,12 @@ impl ProgressMeter {
 
     pub fn with_words(verb: &'static str, total: &'static str) -> ProgressMeter {
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
-        let style = ProgressStyle::with_template(&format!("{{bar:40}} {{pos}} {total}, {{elapsed}}"));
-        ProgressMeter { bar: bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar())), verb, total }
+        let style = ProgressStyle::with_template(&format!("{{bar:40}} {{pos}} {total}, {{elapsed}}{{left}}"));
+        let write_time_left = |state: &ProgressState, line: &mut dyn Write| {
+            _ = line.write_str(&describe_time_left(state.pos(), state.len().unwrap_or(0), state.eta()));
+        };
+        let style = style.unwrap_or_else(|_| ProgressStyle::default_bar()).with_key("left", write_time_left);
+        ProgressMeter { bar: bar.with_style(style), verb, total }
     }
 
     pub fn set_progress(&self, done: u64, total: u64) {
@@ -43,25 +50,35 @@ impl ProgressMeter {
         self.bar.suspend(|| warn(text));
     }
 
-    /// Awaits `work`, and shows its progress in the meantime.
+    /// Awaits `work`, and shows its progress in the meantime. That is a task of its own, because `work` may block.
     pub async fn show_during<T>(&self, work: impl Future<Output = T>) -> T {
-        let mut work = std::pin::pin!(work);
+        let mut display = JoinSet::new();
+        display.spawn(self.clone().show_forever());
+        let done = work.await;
+        display.shutdown().await;
+        self.bar.finish_and_clear();
+        done
+    }
+
+    async fn show_forever(self) {
         let mut interval = FIRST_INTERVAL;
         loop {
-            match tokio::time::timeout(interval, &mut work).await {
-                Ok(done) => {
-                    self.bar.finish_and_clear();
-                    return done;
-                }
-                Err(_) if self.bar.is_hidden() && is_stderr_a_service_log() => {
-                    let total = self.total.replace("{len}", &self.bar.length().unwrap_or(0).to_string());
-                    warn(&format!("{} {} {total}", self.verb, self.bar.position()));
-                    interval = MAX_INTERVAL.min(2 * interval);
-                }
-                Err(_) => self.bar.tick(),
+            tokio::time::sleep(interval).await;
+            if self.bar.is_hidden() && is_stderr_a_service_log() {
+                let (done, length) = (self.bar.position(), self.bar.length().unwrap_or(0));
+                let total = self.total.replace("{len}", &length.to_string());
+                warn(&format!("{} {done} {total}{}", self.verb, describe_time_left(done, length, self.bar.eta())));
+                interval = MAX_INTERVAL.min(2 * interval);
+            } else {
+                self.bar.tick();
             }
         }
     }
+}
+
+/// Returns the words that end a line of progress, or nothing if there is no estimate.
+fn describe_time_left(done: u64, total: u64, estimate: Duration) -> String {
+    if (1..total).contains(&done) { format!(", about {} left", HumanDuration(estimate)) } else { String::new() }
 }
 
 /// Whether standard error goes to systemd's journal, or to the log of a pod in Kubernetes.

@@ -92,6 +92,16 @@ impl PlayedHand {
         Ok((PlayedHand::from_first_record(id, first.tip(), &record)?, record))
     }
 
+    /// Like [`PlayedHand::begin`], for a record that the caller has already decoded.
+    pub(crate) fn begin_decoded(
+        id: HandId,
+        first: &ChainedRecord,
+        record: HandRecord,
+    ) -> Result<(PlayedHand, HandRecord), InvalidRecord> {
+        check_chain(first, &Stream::Hand(id), Tip::default())?;
+        Ok((PlayedHand::from_first_record(id, first.tip(), &record)?, record))
+    }
+
     /// Like [`PlayedHand::begin`], for a record that the caller has already hashed and decoded.
     pub(crate) fn from_first_record(id: HandId, tip: Tip, record: &HandRecord) -> Result<PlayedHand, InvalidRecord> {
         let start = record.start.ok_or_else(|| InvalidRecord::new(tip.seq, &"it does not open the hand"))?;

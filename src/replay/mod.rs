@@ -20,7 +20,9 @@ pub use cards::HandCards;
 pub(crate) use cut::CutCheck;
 pub use hand::{HandLog, PlayedHand, Requests};
 pub(crate) use known::{CardConflict, KnownDeck};
-pub(crate) use referee::{RuleViolation, ViolationKind, check_hand_follows_rules, check_is_single_command};
+pub(crate) use referee::{
+    RuleViolation, ViolationKind, check_hand_follows_rules, check_is_single_command, is_decided_by_engine,
+};
 pub use table::PlayedTable;
 pub(crate) use table_rules::{check_deal, check_opening, check_table_change};
 pub(crate) use timing::{CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, find_time_out};

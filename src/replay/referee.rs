@@ -4,6 +4,7 @@
 //! best hand. It also accepts any legal action after a time-out. This module therefore runs each command through the
 //! engine again.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::known::KnownDeck;
@@ -43,6 +44,22 @@ pub(crate) fn check_hand_follows_rules(records: &[HandRecord], known: &KnownDeck
             .map_err(|(kind, what)| RuleViolation { seq: Seq(seq), kind, what })?;
     }
     Ok(hand)
+}
+
+/// Whether the engine gives a record's events when it has the hand's real deck. If that holds for all records of a hand
+/// that can be replayed, [`check_hand_follows_rules`] passes. This is faster, but does not say what is wrong.
+pub(crate) fn is_decided_by_engine(before: &Hand, record_events: &[Event], deck: &Deck) -> bool {
+    let Some(command) = infer_command(record_events) else { return false };
+    let (time_bank_event, events) = split_off_time_bank_event(record_events);
+
+    let mut before = Cow::Borrowed(before);
+    if time_bank_event.is_some_and(|event| before.to_mut().apply(event).is_err()) {
+        return false;
+    }
+    decide(&before, deck, &command).is_ok_and(|mut expected| {
+        allow_valid_differences(&mut expected, events);
+        expected == events
+    })
 }
 
 /// Checks that one record's events are those that the engine produces, and returns the hand after them.

@@ -285,8 +285,8 @@ impl Store for FaultyStore {
 
     fn parts(&self) -> Parts<'_> {
         let mut parts = self.store.parts();
-        // A fault must also reach the reads of small tables.
-        parts.bulk_audit = None;
+        // A fault must also reach the reads of many tables at once.
+        (parts.bulk_audit, parts.hand_sweep) = (None, None);
         parts.catch_up = parts.catch_up.and(Some(self));
         parts
     }

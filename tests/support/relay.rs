@@ -121,6 +121,12 @@ impl Relay {
         self.state.send_modify(|state| *state = Faults { cut_before: state.cut_before, ..Faults::default() });
     }
 
+    /// Clears all faults, and leads new connections to this server.
+    pub fn restore_towards(&self, server: String) {
+        let redirect = Some(server);
+        self.state.send_modify(|state| *state = Faults { cut_before: state.cut_before, redirect, ..Faults::default() });
+    }
+
     /// Clears all faults for new connections. Existing connections stay open, but forward nothing.
     pub fn restore_for_new_connections(&self) {
         let accepted = *self.accepted.borrow();

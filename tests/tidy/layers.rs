@@ -35,8 +35,8 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
-        "bulk_audit catch_up currencies deck_keys lease log reports row_audit staff stamps store tournaments \
-         wallet_lists webhooks",
+        "bulk_audit catch_up currencies deck_keys hand_sweep lease log reports row_audit staff stamps store \
+         tournaments wallet_lists webhooks",
     ]),
 ];
 

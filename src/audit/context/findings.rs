@@ -11,11 +11,16 @@ use crate::store::StoreError;
 /// changes all later hashes.
 const MAX_LOG_FINDINGS: u64 = 100;
 
+/// How the finding about a table's record with a lower number than 1 ends.
+pub const BEFORE_FIRST_RECORD: &str = "but the first one should be 1";
+
 #[derive(Default)]
 pub struct Findings {
     report: Report,
     /// The number of log differences that this job has found.
-    log_findings: u64,
+    log_count: u64,
+    /// The number of other findings that this job has added, including repeated ones.
+    other_count: u64,
 }
 
 impl Findings {
@@ -25,12 +30,12 @@ impl Findings {
     }
 
     pub fn finish(mut self) -> Report {
-        if self.log_findings > MAX_LOG_FINDINGS {
+        if self.log_count > MAX_LOG_FINDINGS {
             let last = self.report.log.iter().rfind(|last| last.at != FindingLocation::default());
             let at = last.map_or_default(|last| FindingLocation { hand: None, seq: None, ..last.at.clone() });
             let what = format!(
                 "further differences from the log, which are not listed: {}",
-                self.log_findings - MAX_LOG_FINDINGS
+                self.log_count - MAX_LOG_FINDINGS
             );
             self.report.log.push(LogFinding { witness: Witness::Database, at, what });
         }
@@ -39,6 +44,33 @@ impl Findings {
 
     pub fn is_empty(&self) -> bool {
         self.report.records.findings.is_empty() && self.report.log.is_empty()
+    }
+
+    /// Whether there are neither findings nor warnings, so that the order of a merge does not matter.
+    pub fn is_silent(&self) -> bool {
+        self.is_empty() && self.report.coverage.warnings == 0
+    }
+
+    /// Whether a reader of the signed log may get other records than the replays did. That is so if the log has a
+    /// finding, or if a table or wallet has a record before its first, from which that reader would take the previous
+    /// hash.
+    pub fn may_log_differ_from_replays(&self) -> bool {
+        let is_before_first = |finding: &Finding| match finding {
+            Finding::Stray(orphan) => orphan.missing == "chain",
+            Finding::Record { what, .. } => what.ends_with(BEFORE_FIRST_RECORD),
+            _ => false,
+        };
+        !self.report.log.is_empty() || self.report.records.findings.iter().any(is_before_first)
+    }
+
+    /// Returns a number that grows with each finding that this job adds.
+    pub const fn count(&self) -> u64 {
+        self.log_count + self.other_count
+    }
+
+    /// Adds the findings that a check has kept back until their place in the order was reached.
+    pub fn add_deferred(&mut self, deferred: &mut Findings) {
+        std::mem::take(deferred).report.records.findings.into_iter().for_each(|finding| self.add(finding));
     }
 
     /// Whether any finding concerns a record or its chips, as opposed to the schema or the reports.
@@ -66,6 +98,7 @@ impl Findings {
     }
 
     pub fn add(&mut self, finding: Finding) {
+        self.other_count += 1;
         let findings = &mut self.report.records.findings;
         // Skip a duplicate finding, because an unreadable row can be read twice in a row.
         if findings.last() != Some(&finding) {
@@ -105,8 +138,8 @@ impl Findings {
 
     /// Reports that the log contradicts the rest of the database.
     pub fn add_log_finding(&mut self, at: FindingLocation, what: String) {
-        self.log_findings += 1;
-        if self.log_findings <= MAX_LOG_FINDINGS {
+        self.log_count += 1;
+        if self.log_count <= MAX_LOG_FINDINGS {
             self.report.log.push(LogFinding { witness: Witness::Database, at, what });
         }
     }

@@ -29,6 +29,42 @@ pub struct Scope {
     pub salt: [u8; 16],
     /// Whether a dealer is serving from the same store. If so, the audit runs fewer reads concurrently.
     pub shares_store: bool,
+    /// How the audit reads and computes.
+    pub pace: Pace,
+}
+
+/// How an audit divides its work. None of this changes what it finds.
+#[derive(Clone, Copy, Debug)]
+pub struct Pace {
+    /// The number of threads that compute. With more than one, the audit blocks its caller's task while they run.
+    pub threads: usize,
+    /// The number of hands that a sweep reads at once. With 0, all hands are read table by table.
+    pub range: u32,
+    /// The most tables that a sweep replays at once. Each needs up to about 150 kB of memory.
+    pub tables: usize,
+    /// The size up to which a sweep replays a table together with other small ones, in records and hands.
+    pub small_table: u64,
+    /// Whether any finding makes the check of the reports read all entries again, rather than those with a finding.
+    pub reads_log_again: bool,
+}
+
+impl Default for Pace {
+    fn default() -> Pace {
+        Pace { threads: 1, range: 2_000, tables: 5_000, small_table: 50, reads_log_again: false }
+    }
+}
+
+impl Pace {
+    /// Returns the pace of an audit that may use all cores, and this many connections to the database.
+    pub(crate) fn on_all_cores(connections: u32) -> Pace {
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        Pace { threads: cores.min(connections as usize).max(1), ..Pace::default() }
+    }
+
+    /// Returns the pace of an audit inside a dealer. Its steps are short, because calls may have to wait for one.
+    pub(crate) fn inside_dealer() -> Pace {
+        Pace { range: 200, tables: 2_000, ..Pace::default() }
+    }
 }
 
 impl Scope {
@@ -67,6 +103,15 @@ impl<'a> Inputs<'a> {
     /// Returns the resume points from which this audit starts, or `None` if it checks everything.
     pub fn starting_baselines(&self) -> Option<&'a Baselines> {
         self.earlier.filter(|_| self.extent == Extent::New)
+    }
+
+    /// Returns how many jobs or replays each thread runs concurrently, so that it can compute while one of them reads.
+    pub fn jobs_per_thread(&self) -> usize {
+        match (self.store.is_shared(), self.scope.shares_store) {
+            (false, _) => 1,
+            (true, true) => 2,
+            (true, false) => (4 / self.scope.pace.threads).max(2),
+        }
     }
 
     /// Returns the index of the first leaf that this audit checks.

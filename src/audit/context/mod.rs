@@ -5,7 +5,7 @@ mod inputs;
 mod rows;
 mod yielding;
 
-pub use findings::{Findings, format_list, in_currency};
-pub use inputs::{CLOCK_GAP, Extent, Inputs, LogSnapshot, Scope};
+pub use findings::{BEFORE_FIRST_RECORD, Findings, format_list, in_currency};
+pub use inputs::{CLOCK_GAP, Extent, Inputs, LogSnapshot, Pace, Scope};
 pub use rows::{PAGE, Rows};
 pub use yielding::Yielder;

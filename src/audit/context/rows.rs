@@ -40,7 +40,12 @@ struct Pager<'a, T> {
     /// Reads the rows after the given number, up to the given limit.
     read: Box<dyn Fn(u64, u32) -> PageFuture<'a, T> + Send + Sync + 'a>,
     number: fn(&T) -> u64,
+    /// The number of rows per page.
     limit: u32,
+    /// The most rows that are read at once, unless they are irregular.
+    part: u32,
+    /// The number of rows of the current page that have been read.
+    position: u32,
     last: u64,
     is_exhausted: bool,
     /// The number of consecutive rows that could not be read.
@@ -55,7 +60,8 @@ impl<'a, T> Rows<'a, T> {
         number: fn(&T) -> u64,
         read: impl Fn(u64, u32) -> PageFuture<'a, T> + Send + Sync + 'a,
     ) -> Rows<'a, T> {
-        let pager = Pager { read: Box::new(read), number, limit, last, is_exhausted: false, unreadable: 0 };
+        let read = Box::new(read);
+        let pager = Pager { read, number, limit, part: limit, position: 0, last, is_exhausted: false, unreadable: 0 };
         Rows { source: PageSource::OnDemand(pager), page: VecDeque::new(), last }
     }
 
@@ -67,6 +73,24 @@ impl<'a, T> Rows<'a, T> {
             self.page = rows.into();
         }
         self
+    }
+
+    /// Reads each page in parts of this many rows, to need less memory. The pages stay the same, because the text of a
+    /// finding about surplus rows names the end of one.
+    pub fn in_parts_of(mut self, part: u32) -> Rows<'a, T> {
+        if let PageSource::OnDemand(pager) = &mut self.source {
+            pager.part = part;
+        }
+        self
+    }
+
+    /// Continues as if the rows up to the number `last` had been read. Their numbers must be consecutive, and no row
+    /// may have been read yet.
+    pub fn skip_to(&mut self, last: u64) {
+        if let PageSource::OnDemand(pager) = &mut self.source {
+            pager.position = u32::try_from((last - self.last) % u64::from(pager.limit)).expect("less than the limit");
+            (pager.last, self.last) = (last, last);
+        }
     }
 
     /// Starts prefetching one page ahead. The returned future does the reading, so it must be polled while the rows are
@@ -101,10 +125,15 @@ impl<'a, T> Rows<'a, T> {
     }
 
     /// Returns the highest row number fetched so far, after fetching the next page if the current one is used up.
-    /// If that page is unreadable, reports it and returns 0.
+    /// If that page is unreadable, reports it and returns 0. No row may be asked for afterwards.
     pub async fn highest_number(&mut self, findings: &mut Findings, at: &FindingLocation) -> Result<u64, StoreError> {
-        let filled = findings.report_if_corrupt(at, self.fill_page().await)?;
-        Ok(filled.map_or(0, |()| self.last))
+        while findings.report_if_corrupt(at, self.fill_page().await)?.is_some() {
+            if !matches!(&self.source, PageSource::OnDemand(pager) if pager.position > 0 && !pager.is_exhausted) {
+                return Ok(self.last);
+            }
+            self.page.clear();
+        }
+        Ok(0)
     }
 
     /// Fetches the next page if the current one is used up.
@@ -125,13 +154,42 @@ impl<'a, T> Rows<'a, T> {
 }
 
 impl<T> Pager<'_, T> {
-    /// Reads the next page. If the page contains corrupt data, retries with only its first row.
+    /// Reads the next part, if the page goes on after it. Returns `None` if the rest of the page must be read at once:
+    /// either a row is corrupt, or the next part would skip a row that has the same number as the one before it.
+    async fn next_part(&mut self) -> Option<Page<T>> {
+        if self.position + self.part >= self.limit {
+            return None;
+        }
+        let mut rows = match (self.read)(self.last, self.part + 1).await {
+            Ok(rows) => rows,
+            Err(StoreError::Corrupt(_)) => return None,
+            Err(error) => {
+                self.is_exhausted = true;
+                return Some(Page { rows: Err(error), last: self.last });
+            }
+        };
+
+        let next = rows.split_off(rows.len().min(self.part as usize)).first().map(self.number);
+        let last = rows.last().map_or(self.last, self.number);
+        if next == Some(last) {
+            return None;
+        }
+        (self.last, self.is_exhausted, self.unreadable) = (last, next.is_none(), 0);
+        self.position += self.part;
+        Some(Page { rows: Ok(rows), last })
+    }
+
+    /// Reads the next page, or a part of it. If the page contains corrupt data, retries with only its first row.
     async fn next_page(&mut self) -> Option<Page<T>> {
         if self.is_exhausted {
             return None;
         }
 
-        let mut limit = self.limit;
+        if let Some(part) = self.next_part().await {
+            return Some(part);
+        }
+
+        let mut limit = self.limit - std::mem::take(&mut self.position);
         let mut rows = (self.read)(self.last, limit).await;
         if matches!(rows, Err(StoreError::Corrupt(_))) {
             limit = 1;

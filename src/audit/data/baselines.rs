@@ -104,6 +104,21 @@ impl Baselines {
         self.tables.values().map(|baseline| baseline.hand.number).fold(0, u64::saturating_add)
     }
 
+    /// Adds the decks that another audit has opened.
+    pub(crate) fn add_opened_decks(&mut self, other: &Baselines) {
+        for (table, opened) in &other.opened_decks {
+            self.opened_decks.entry(*table).or_default().add_opened(opened);
+        }
+        for (table, own) in &mut self.tables {
+            let Some(other) = other.tables.get(table) else { continue };
+            // The other audit may have gone further, and those hands must not count.
+            let opened = other.opened_decks.saturating_sub(other.hand.number.saturating_sub(own.hand.number));
+            if opened > own.opened_decks {
+                Arc::make_mut(own).opened_decks = opened;
+            }
+        }
+    }
+
     /// Whether a wallet or table has audited values without a pin, as in a state file of an older version.
     pub(crate) fn lacks_pins(&self) -> bool {
         let mut played_tables = self.tables.iter().filter(|(_, baseline)| baseline.hand.number > 0);

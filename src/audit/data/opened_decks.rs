@@ -46,6 +46,18 @@ impl OpenedDecks {
         self.batches.iter().find(|(_, last)| number <= **last).map(|(batch, _)| *batch)
     }
 
+    /// Adds the decks that `other` lists as opened.
+    pub fn add_opened(&mut self, other: &OpenedDecks) {
+        let mut runs: Vec<_> = std::mem::take(&mut self.hands).into_iter().chain(other.hands.clone()).collect();
+        runs.sort_unstable();
+        for (first, last) in runs {
+            match self.hands.values_mut().next_back().filter(|end| first <= end.saturating_add(1)) {
+                Some(end) => *end = last.max(*end),
+                None => _ = self.hands.insert(first, last),
+            }
+        }
+    }
+
     pub fn insert(&mut self, number: u64) {
         if self.find_run(number).is_none() {
             let first = self.find_run(number.saturating_sub(1)).unwrap_or(number);

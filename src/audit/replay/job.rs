@@ -19,6 +19,7 @@ use crate::audit::checks::times::TimeCheck;
 use crate::audit::context::{Findings, Inputs, PAGE};
 use crate::audit::data::{FindingLocation, Pins, Progress, TableBaseline, WalletBaseline};
 use crate::ledger::{HandId, TableId, WalletKey};
+use crate::store::reports::Batch;
 
 /// The data that `run` prepares once for all replays.
 pub struct Shared<'a> {
@@ -54,6 +55,11 @@ pub struct Notes {
 }
 
 impl Notes {
+    /// Whether merging these notes gives the same result at any place in the order of the tables.
+    pub fn can_merge_in_any_order(&self) -> bool {
+        self.times.is_empty() && self.exclusions.is_empty() && self.seizures.is_empty() && !self.lost_decks.has_any()
+    }
+
     pub fn merge(&mut self, other: Notes) {
         let Notes {
             times,
@@ -86,6 +92,8 @@ impl Notes {
 pub struct ReplayJob<'a> {
     pub inputs: &'a Inputs<'a>,
     pub shared: &'a Shared<'a>,
+    /// The number of the thread that runs this replay.
+    pub thread: usize,
     pub findings: &'a mut Findings,
     pub notes: &'a mut Notes,
     /// The rows that have been read already, together with those of other tables or wallets.
@@ -101,6 +109,18 @@ impl ReplayJob<'_> {
         if self.unreported.records >= PAGE.into() {
             self.report_progress();
         }
+    }
+
+    /// Adds a hand or a record to the expected reports. `add` is `None` if it cannot be replayed. `findings_before` is
+    /// the count of findings before its replay, because a dealer may have counted an entry with a finding differently.
+    pub fn add_report_entry(
+        &self,
+        position: LeafPosition,
+        findings_before: u64,
+        add: Option<impl FnOnce(&mut Batch, u64)>,
+    ) {
+        let is_intact = self.findings.count() == findings_before;
+        self.shared.reports.add_log_entry(self.thread, position, add.filter(|_| is_intact));
     }
 
     pub fn add_books_entry(&mut self, at: &FindingLocation, entry: BooksEntry<'_>, position: LeafPosition) {

@@ -17,7 +17,7 @@ use crate::store::{
 pub const GROUP_SIZE: u64 = PAGE as u64 - 1;
 
 /// The limit of each read. It leaves room for what has been added since the rows were read.
-const LIMIT: u32 = 2 * PAGE;
+pub const PREFETCH_LIMIT: u32 = 2 * PAGE;
 
 /// The rows of one table or wallet. Each list is complete, or else `None`.
 #[derive(Default)]
@@ -37,7 +37,7 @@ struct Grouped<K, T>(Option<BTreeMap<K, Vec<T>>>);
 
 impl<K: Ord, T> Grouped<K, T> {
     fn new(rows: Result<Vec<(K, T)>, StoreError>) -> Result<Grouped<K, T>, StoreError> {
-        let Some(rows) = unless_damaged(rows)?.filter(|rows| rows.len() < LIMIT as usize) else {
+        let Some(rows) = unless_damaged(rows)?.filter(|rows| rows.len() < PREFETCH_LIMIT as usize) else {
             return Ok(Grouped(None));
         };
         let mut grouped = BTreeMap::<K, Vec<T>>::new();
@@ -52,11 +52,16 @@ impl<K: Ord, T> Grouped<K, T> {
     }
 }
 
-fn unless_damaged<T>(read: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
+pub fn unless_damaged<T>(read: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
     match read {
         Err(error) if error.is_damage() => Ok(None),
         read => read.map(Some),
     }
+}
+
+/// Whether a table has no resume point.
+pub fn is_from_start(inputs: &Inputs<'_>, table: TableId) -> bool {
+    inputs.starting_baselines().is_none_or(|start| !start.tables.contains_key(&table))
 }
 
 /// Reads the columns of `all` tables, and the other rows of those that are replayed from their start.
@@ -71,20 +76,19 @@ pub async fn prefetch_tables(
     let with_columns = |(id, columns)| (id, Prefetched { columns: Some(columns), ..Prefetched::default() });
     let mut tables: BTreeMap<TableId, Prefetched> = columns.into_iter().map(with_columns).collect();
 
-    let is_new = |id: &TableId| inputs.starting_baselines().is_none_or(|start| !start.tables.contains_key(id));
-    let new: Vec<TableId> = all.iter().copied().filter(is_new).collect();
+    let new: Vec<TableId> = all.iter().copied().filter(|id| is_from_start(inputs, *id)).collect();
     if new.is_empty() {
         return Ok(tables);
     }
 
-    let mut records = Grouped::new(reads.records_of_tables(&new, LIMIT).await)?;
-    let mut hands = Grouped::new(reads.hands_of_tables(&new, LIMIT).await)?;
+    let mut records = Grouped::new(reads.records_of_tables(&new, PREFETCH_LIMIT).await)?;
+    let mut hands = Grouped::new(reads.hands_of_tables(&new, PREFETCH_LIMIT).await)?;
     let with_table = |stored: StoredTransfer| (stored.transfer.kind.table().map(|(table, _)| table), stored);
-    let transfers = reads.transfers_of_tables(&new, LIMIT).await;
+    let transfers = reads.transfers_of_tables(&new, PREFETCH_LIMIT).await;
     let mut transfers = Grouped::new(transfers.map(|rows| rows.into_iter().map(with_table).collect()))?;
     let series: Vec<_> = new.iter().flat_map(|id| [LeafSeries::Table(*id), LeafSeries::Hands(*id)]).collect();
     let mut leaves = read_leaves(reads, &series).await?;
-    let mut hand_columns = Grouped::new(reads.hand_columns_of_tables(&new, LIMIT).await)?;
+    let mut hand_columns = Grouped::new(reads.hand_columns_of_tables(&new, PREFETCH_LIMIT).await)?;
 
     for (position, id) in new.into_iter().enumerate() {
         let table = tables.entry(id).or_default();
@@ -106,7 +110,7 @@ pub async fn prefetch_wallets(
     };
 
     let with_wallet = |stored: StoredTransfer| (stored.transfer.wallet(), stored);
-    let transfers = reads.transfers_of_wallets(&wallets, LIMIT).await;
+    let transfers = reads.transfers_of_wallets(&wallets, PREFETCH_LIMIT).await;
     let mut transfers = Grouped::new(transfers.map(|rows| rows.into_iter().map(with_wallet).collect()))?;
     let series: Vec<_> = wallets.iter().cloned().map(LeafSeries::Wallet).collect();
     let mut leaves = read_leaves(reads, &series).await?;
@@ -125,5 +129,5 @@ pub async fn prefetch_wallets(
 /// Reads the leaves of each series. They are grouped by the position of their series.
 async fn read_leaves(reads: &dyn BulkAudit, series: &[LeafSeries]) -> Result<Grouped<usize, KnownLeaf>, StoreError> {
     let ranges: Vec<_> = series.iter().map(|series| series.leaf_key(0)..series.leaf_key(u64::MAX)).collect();
-    Grouped::new(reads.leaves_in_ranges(&ranges, LIMIT).await)
+    Grouped::new(reads.leaves_in_ranges(&ranges, PREFETCH_LIMIT).await)
 }

@@ -16,6 +16,7 @@ use crate::ledger::{Transfer, WalletKey};
 use crate::record::{ChainedRecord, Micros, Seq, Stream, WalletRecord};
 use crate::replay::{LatestTimestamp, PlayedWallet, check_payment_actor};
 use crate::reports::count;
+use crate::store::reports::Batch;
 use crate::store::{StoreError, StoredTransfer, StoredWallet, TransferQuery, TransferScope};
 
 /// Checks a wallet up to the point at which its row was read. If the row is unreadable, all transfers are still
@@ -70,6 +71,7 @@ async fn replay_wallet(
     let mut stored_times = PinnedColumn::transfer_times(job.inputs, &key, baseline_seq);
 
     while let Some(next) = transfers.next_row(job.findings, &at, |next| seq_of(next) <= last_seq).await? {
+        let findings_before = job.findings.count();
         let signed = replay_transfer(job, &at, &mut wallet, &mut timelines, &next);
         let ChainedRecord { seq, hash, .. } = next.stored.record;
         if !is_covered_by_table_check(job.inputs, tables, &next.transfer) {
@@ -88,9 +90,11 @@ async fn replay_wallet(
 
         let stored_at = next.stored.stored_at;
         stored_times.check_value(job.findings, seq.0, stored_at.0, leaves.is_logged(seq.0));
-        match &signed {
-            Some(WalletRecord { transfer, .. }) => {
-                job.shared.reports.add_log_entry(position, |batch, _| count::add_transfer(batch, stored_at, transfer));
+        let transfer = signed.as_ref().map(|record| &record.transfer);
+        let add = transfer.map(|transfer| move |batch: &mut Batch, _| count::add_transfer(batch, stored_at, transfer));
+        job.add_report_entry(position, findings_before, add);
+        match transfer {
+            Some(transfer) => {
                 job.add_books_entry(&at.record(seq), BooksEntry::from_transfer(transfer, stored_at), position);
             }
             None => job.add_unreadable_entry(),

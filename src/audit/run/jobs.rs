@@ -1,12 +1,15 @@
 //! Runs the jobs of an audit, and merges their results.
 //!
 //! With a shared database, several jobs run concurrently, so that the database keeps working while the audit computes.
-//! All jobs run in one task, so the audit never uses more than one core. Findings are reported in job order.
+//! Findings are reported in job order, whatever the number of threads.
 
 use std::collections::BTreeMap;
 
+use futures_util::FutureExt;
+use futures_util::future::join_all;
 use parking_lot::Mutex;
 
+use super::threads::join_on_threads;
 use crate::audit::checks::chips::check_chip_totals;
 use crate::audit::checks::columns::hands::check_unique_end_numbers;
 use crate::audit::checks::decks::envelopes::check_all_deck_envelopes;
@@ -17,19 +20,27 @@ use crate::audit::checks::missing::report_orphaned_rows;
 use crate::audit::checks::unread_rows::{check_tournament_clocks, report_keys_out_of_range};
 use crate::audit::context::{Findings, Inputs, PAGE, Yielder};
 use crate::audit::data::{FindingLocation, Progress};
+use crate::audit::replay::inbox::Inbox;
 use crate::audit::replay::job::{Notes, ReplayJob, Shared};
 use crate::audit::replay::prefetch::{GROUP_SIZE, Prefetched, prefetch_tables, prefetch_wallets};
 use crate::audit::replay::table::check_table;
 use crate::audit::replay::wallet::check_wallet;
-use crate::ledger::{TableId, WalletKey};
+use crate::ledger::{HandId, TableId, WalletKey};
 use crate::store::{Row, StoreError, StoredTable, StoredWallet};
+
+pub type TableRow = Row<TableId, StoredTable>;
+
+/// The tables that a sweep has replayed, each with the results that must still be merged in the order of the tables.
+pub type SweptTables = BTreeMap<TableId, Option<Box<JobResults>>>;
 
 /// A part of an audit that can run beside other jobs.
 pub enum Job {
-    Tables(Group<Row<TableId, StoredTable>>),
+    /// Some tables, with the results that a sweep has for any of them.
+    Tables(Group<TableRow>, SweptTables),
     Wallets(Group<Row<String, StoredWallet>>),
-    DeckEnvelopes,
-    OrphanedRows,
+    /// These two skip the hands up to an ID.
+    DeckEnvelopes(Option<HandId>),
+    OrphanedRows(Option<HandId>),
     KeysOutOfRange,
     TournamentClocks,
     EndNumbers,
@@ -55,26 +66,38 @@ pub struct JobResults {
 }
 
 impl JobResults {
-    fn merge(&mut self, part: JobResults) {
+    pub fn merge(&mut self, part: JobResults) {
         self.findings.merge(part.findings);
         self.notes.merge(part.notes);
         self.tree = self.tree.take().or(part.tree);
     }
 }
 
+#[derive(Clone, Copy)]
 pub struct Runner<'a> {
     pub inputs: &'a Inputs<'a>,
     pub shared: &'a Shared<'a>,
+    /// The number of the thread that this runner works on.
+    pub thread: usize,
 }
 
 impl Runner<'_> {
     pub fn new_replay<'a>(&'a self, results: &'a mut JobResults) -> ReplayJob<'a> {
         let JobResults { findings, notes, .. } = results;
         let (prefetched, unreported) = (Prefetched::default(), Progress::default());
-        ReplayJob { inputs: self.inputs, shared: self.shared, findings, notes, prefetched, unreported }
+        ReplayJob {
+            inputs: self.inputs,
+            shared: self.shared,
+            thread: self.thread,
+            findings,
+            notes,
+            prefetched,
+            unreported,
+        }
     }
 
-    pub async fn replay_all_tables(&self, results: &mut JobResults) -> Result<(), StoreError> {
+    /// Replays the tables that are not in `swept`, and merges the results of all tables in their order.
+    pub async fn replay_all_tables(&self, swept: &mut SweptTables, results: &mut JobResults) -> Result<(), StoreError> {
         let mut after = None;
         loop {
             let page = self.inputs.store.tables(after, PAGE).await;
@@ -82,13 +105,23 @@ impl Runner<'_> {
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.key);
 
-            let groups = group_rows(page, |Row { key, row }| {
-                let baseline = self.inputs.starting_baselines().and_then(|start| start.tables.get(key));
-                let checked = baseline.map_or(0, |it| it.record.number.saturating_add(it.hand.number));
-                row.as_ref().map_or(u64::MAX, |row| row.record.seq.0.saturating_add(row.hands).saturating_sub(checked))
-            });
-            self.run_jobs(groups.into_iter().map(Job::Tables).collect(), results).await?;
+            let to_job = |group: Group<TableRow>| {
+                let own = group.rows.iter().filter_map(|table| swept.remove_entry(&table.key)).collect();
+                Job::Tables(group, own)
+            };
+            self.run_jobs(self.group_tables(page).into_iter().map(to_job).collect(), results).await?;
         }
+    }
+
+    /// Returns the number of records and hands to replay at a table.
+    pub fn size_of_table(&self, Row { key, row }: &TableRow) -> u64 {
+        let baseline = self.inputs.starting_baselines().and_then(|start| start.tables.get(key));
+        let checked = baseline.map_or(0, |it| it.record.number.saturating_add(it.hand.number));
+        row.as_ref().map_or(u64::MAX, |row| row.record.seq.0.saturating_add(row.hands).saturating_sub(checked))
+    }
+
+    pub fn group_tables(&self, tables: Vec<TableRow>) -> Vec<Group<TableRow>> {
+        group_rows(tables, |table| self.size_of_table(table))
     }
 
     pub async fn replay_all_wallets(&self, results: &mut JobResults) -> Result<(), StoreError> {
@@ -106,12 +139,8 @@ impl Runner<'_> {
 
     /// Runs the jobs and merges their results. After an error, no new job starts, but the findings so far are kept.
     pub async fn run_jobs(&self, jobs: Vec<Job>, results: &mut JobResults) -> Result<(), StoreError> {
-        let worker_count = match (self.inputs.store.is_shared(), self.inputs.scope.shares_store) {
-            (false, _) => 1,
-            (true, true) => 2,
-            (true, false) => 4,
-        };
-
+        let pace = self.inputs.scope.pace;
+        let threads = pace.threads.min(jobs.len());
         let waiting = Mutex::new(jobs.into_iter().enumerate());
         let done = Mutex::new(Vec::new());
         let take_next_job = || waiting.lock().next();
@@ -119,13 +148,10 @@ impl Runner<'_> {
         let waiting_jobs = &waiting;
         let done_jobs = &done;
 
-        // `join!` takes a fixed number of futures, so the workers above `worker_count` end at once.
-        let worker = |worker_number: u8| async move {
-            while worker_number <= worker_count
-                && let Some((position, job)) = take_next_job()
-            {
+        let worker = |thread: usize| async move {
+            while let Some((position, job)) = take_next_job() {
                 let mut part = JobResults::default();
-                let result = Box::pin(self.run_job(job, notes, &mut part)).await;
+                let result = Box::pin(Runner { thread, ..*self }.run_job(job, notes, &mut part)).await;
                 if result.is_err() {
                     // Empty the queue, so that no worker starts another job.
                     waiting_jobs.lock().by_ref().for_each(drop);
@@ -133,7 +159,8 @@ impl Runner<'_> {
                 done_jobs.lock().push((position, part, result));
             }
         };
-        tokio::join!(worker(1), worker(2), worker(3), worker(4));
+        let workers_of = |thread| join_all((0..self.inputs.jobs_per_thread()).map(|_| worker(thread))).boxed();
+        join_on_threads(pace, (0..threads).map(workers_of).collect()).await;
 
         // Merge in the order of `jobs`, so that the report does not depend on which job finished first.
         let mut done = done.into_inner();
@@ -146,30 +173,52 @@ impl Runner<'_> {
         first_error
     }
 
-    async fn replay_tables(
+    /// Passes the results of each table to `deliver`, in order. Replays those that are not in `swept`.
+    pub async fn replay_tables(
         &self,
-        group: Group<Row<TableId, StoredTable>>,
-        results: &mut JobResults,
+        group: Group<TableRow>,
+        mut swept: SweptTables,
+        mut deliver: impl FnMut(TableId, JobResults),
     ) -> Result<(), StoreError> {
-        let ids: Vec<TableId> = group.rows.iter().map(|table| table.key).collect();
-        let mut prefetched =
-            if group.size <= GROUP_SIZE { prefetch_tables(self.inputs, &ids).await? } else { BTreeMap::new() };
+        let ids: Vec<TableId> = group.rows.iter().map(|table| table.key).filter(|id| !swept.contains_key(id)).collect();
+        let is_small = group.size <= GROUP_SIZE && !ids.is_empty();
+        let mut prefetched = if is_small { prefetch_tables(self.inputs, &ids).await? } else { BTreeMap::new() };
 
         let mut yielder = Yielder::default();
-        for Row { key, row } in group.rows {
-            // Each table has its own results, because the number of listed findings is limited for each.
-            let mut part = JobResults::default();
-            let row = part.findings.report_if_corrupt(&FindingLocation::table(key), row)?;
+        for table in group.rows {
+            let id = table.key;
+            if let Some(earlier) = swept.remove(&id) {
+                if let Some(part) = earlier {
+                    deliver(id, *part);
+                }
+                continue;
+            }
 
-            let prefetched = prefetched.remove(&key).unwrap_or_default();
-            let mut replay = ReplayJob { prefetched, ..self.new_replay(&mut part) };
-            let result = check_table(&mut replay, key, row.as_ref()).await;
-            replay.report_progress();
-            results.merge(part);
+            let (part, result) = self.replay_table(table, prefetched.remove(&id).unwrap_or_default(), None).await;
+            deliver(id, part);
             result?;
             yielder.yield_periodically().await;
         }
         Ok(())
+    }
+
+    /// Each table has its own results, because the number of listed findings is limited for each.
+    pub async fn replay_table(
+        &self,
+        Row { key, row }: TableRow,
+        prefetched: Prefetched,
+        inbox: Option<&mut Inbox<'_>>,
+    ) -> (JobResults, Result<(), StoreError>) {
+        let mut part = JobResults::default();
+        let row = match part.findings.report_if_corrupt(&FindingLocation::table(key), row) {
+            Ok(row) => row,
+            Err(error) => return (part, Err(error)),
+        };
+
+        let mut replay = ReplayJob { prefetched, ..self.new_replay(&mut part) };
+        let result = Box::pin(check_table(&mut replay, key, row.as_ref(), inbox)).await;
+        replay.report_progress();
+        (part, result.map(drop))
     }
 
     async fn replay_wallets(
@@ -207,10 +256,10 @@ impl Runner<'_> {
         let findings = &mut results.findings;
 
         match job {
-            Job::Tables(group) => self.replay_tables(group, results).await,
+            Job::Tables(group, swept) => self.replay_tables(group, swept, |_, part| results.merge(part)).await,
             Job::Wallets(group) => self.replay_wallets(group, notes, results).await,
-            Job::DeckEnvelopes => check_all_deck_envelopes(inputs, findings).await,
-            Job::OrphanedRows => report_orphaned_rows(inputs, findings).await,
+            Job::DeckEnvelopes(checked) => check_all_deck_envelopes(inputs, findings, checked).await,
+            Job::OrphanedRows(checked) => report_orphaned_rows(inputs, findings, checked).await,
             Job::KeysOutOfRange => report_keys_out_of_range(inputs, findings).await,
             Job::TournamentClocks => check_tournament_clocks(inputs, findings).await,
             Job::EndNumbers => check_unique_end_numbers(inputs, findings, notes.first_end).await,

@@ -1,11 +1,16 @@
 //! The steps of an audit, in their order.
 
 mod jobs;
+mod sweep;
+mod threads;
 
 use std::mem::take;
 
+use futures_util::FutureExt;
+use futures_util::future::try_join;
 use jobs::{Job, JobResults, Runner};
 use parking_lot::Mutex;
+use sweep::{SweepResults, sweep_tables};
 
 use super::checks::answers::DealerAnswers;
 use super::checks::books::replayed::ReplayedBooks;
@@ -23,7 +28,7 @@ use super::context::{Findings, Inputs, LogSnapshot, PAGE};
 use super::data::{Baselines, FindingLocation, Progress, Report, TableBaseline, WalletBaseline};
 use super::replay::job::{Notes, Shared};
 use super::replay::table::check_single_table;
-use crate::ledger::TableId;
+use crate::ledger::{HandId, TableId};
 use crate::record::Hash;
 use crate::store::{StoreError, StoredLog};
 
@@ -52,12 +57,10 @@ pub async fn run_audit(
     };
 
     let mut results = JobResults::default();
-    let has_checked_schema = match check_schema(&inputs, &mut results.findings).await {
-        Ok(has_checked) => has_checked,
+    let (has_checked_schema, reports, answers) = match begin_checks(&inputs, &mut results.findings).await {
+        Ok(begun) => begun,
         Err(error) => return (results.findings.finish(), Err(error)),
     };
-    let reports = ExpectedReports::begin(&inputs).await;
-    let answers = Box::pin(DealerAnswers::read(&inputs)).await;
     let (log_state, staff, stops) = match read_log_and_staff(&inputs, &mut results.findings).await {
         Ok(read) => read,
         Err(error) => return (results.findings.finish(), Err(error)),
@@ -73,9 +76,9 @@ pub async fn run_audit(
         books,
         add_progress: &add_progress,
     };
-    let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared };
+    let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared, thread: 0 };
     let result = match inputs.scope.only {
-        Some(table) => audit_one_table(&runner, &mut results, table).await,
+        Some(table) => Box::pin(audit_one_table(&runner, &mut results, table)).await,
         None => audit_database(&runner, &mut results, has_checked_schema).await,
     };
 
@@ -86,6 +89,20 @@ pub async fn run_audit(
     report.coverage.seed_window = if inputs.scope.keys.is_some() { SEED_WINDOW as u64 } else { 0 };
     report.flush_late_record_warnings();
     (report, result)
+}
+
+/// Checks the schema, and reads what the replays are compared with. Returns whether any audit has checked the schema.
+async fn begin_checks(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+) -> Result<(bool, ExpectedReports, DealerAnswers), StoreError> {
+    let schema = Box::pin(check_schema(inputs, findings));
+    let rest = Box::pin(async { (ExpectedReports::begin(inputs).await, DealerAnswers::read(inputs).await) });
+
+    // Both mostly wait for the database, which can work on them at the same time.
+    let (has_checked_schema, (reports, answers)) =
+        if inputs.scope.pace.threads > 1 { try_join(schema, rest.map(Ok)).await? } else { (schema.await?, rest.await) };
+    Ok((has_checked_schema, reports, answers))
 }
 
 async fn read_log_and_staff(
@@ -107,16 +124,18 @@ async fn audit_database(
     results: &mut JobResults,
     has_checked_schema: bool,
 ) -> Result<FinishedAudit, StoreError> {
-    let Runner { inputs, shared } = *runner;
+    let Runner { inputs, shared, .. } = *runner;
     let checked_before = inputs.starting_baselines().map_or(0, Baselines::hand_count);
     // The count is only for the progress. If the store fails, the audit itself will notice that.
     let streams = inputs.store.parts().log_audit.count_streams().await.unwrap_or(0).saturating_sub(checked_before);
     (shared.add_progress)(Progress { streams, ..Progress::default() });
 
     // This comes first, because a missing partition causes other findings that look like fraud.
-    report_missing_partitions(inputs, &mut results.findings).await?;
+    let has_all_partitions = report_missing_partitions(inputs, &mut results.findings).await?;
 
-    runner.replay_all_tables(results).await?;
+    // An altered schema can hide a row from a sweep that another query would find.
+    let is_schema_intact = results.findings.is_empty();
+    let checked = replay_tables(runner, results, has_all_partitions).await?.filter(|_| is_schema_intact);
     results.notes.lost_decks.report_lost_decks(&mut results.findings);
     runner.replay_all_wallets(results).await?;
     if let Some(start) = inputs.starting_baselines() {
@@ -126,7 +145,8 @@ async fn audit_database(
 
     let mut jobs = Vec::new();
     if inputs.reads_all_hands() {
-        jobs.extend([Job::DeckEnvelopes, Job::OrphanedRows, Job::KeysOutOfRange, Job::TournamentClocks]);
+        jobs.extend([Job::DeckEnvelopes(checked), Job::OrphanedRows(checked)]);
+        jobs.extend([Job::KeysOutOfRange, Job::TournamentClocks]);
     }
     jobs.extend([Job::EndNumbers, Job::ChipTotals, Job::Tree, Job::QueuedLeaves]);
     if inputs.scope.keys.is_some() {
@@ -145,7 +165,7 @@ async fn audit_database(
         shared.answers.compare_answers(inputs, findings, has_intact_reports).await?;
     }
 
-    // These come after the reports, whose check reads all records again if there is any finding.
+    // These come after the reports, whose check reads all records again if the log has a finding.
     let signed_size = check_stored_checkpoint(inputs, findings, tree.as_ref()).await?;
     let closed_books = take(&mut notes.closed_books).close_books(inputs, findings, shared.books);
 
@@ -159,12 +179,31 @@ async fn audit_database(
     Ok(FinishedAudit { baselines, ..FinishedAudit::default() })
 }
 
+/// Replays all tables. Returns the ID up to which the rows of hands need no check for orphans or bad envelopes.
+async fn replay_tables(
+    runner: &Runner<'_>,
+    results: &mut JobResults,
+    has_all_partitions: bool,
+) -> Result<Option<HandId>, StoreError> {
+    // Without a month's hands, one range of a sweep would span all records of that month.
+    let (SweepResults { mut tables, unordered, checked }, mut result) =
+        if has_all_partitions { Box::pin(sweep_tables(runner)).await } else { (SweepResults::default(), Ok(())) };
+    results.merge(unordered);
+
+    if result.is_ok() {
+        result = runner.replay_all_tables(&mut tables, results).await;
+    }
+    // Tables are left only after an error, or if the list of tables lacks them. Their findings must not be lost.
+    tables.into_values().flatten().for_each(|part| results.merge(*part));
+    result.map(|()| checked)
+}
+
 async fn audit_one_table(
     runner: &Runner<'_>,
     results: &mut JobResults,
     id: TableId,
 ) -> Result<FinishedAudit, StoreError> {
-    let Runner { inputs, shared } = *runner;
+    let Runner { inputs, shared, .. } = *runner;
     let mut replay = runner.new_replay(results);
     let replayed = check_single_table(&mut replay, id).await;
     replay.report_progress();

@@ -71,9 +71,30 @@ impl State {
         self.has_compared_reports && run.extent == Extent::Full && !run.has_compared_reports()
     }
 
+    /// Whether other runs may advance the resume points during a full check. Theirs are then kept, so this requires
+    /// that the full check has nothing to correct in them.
+    pub fn allows_runs_during_full_check(&self) -> bool {
+        !self.last_full_check.is_empty() && !self.findings.has_unacknowledged() && !self.baselines.lacks_pins()
+    }
+
+    /// Takes over what other runs have saved since a full check read this state. Returns their resume points, if they
+    /// have advanced them.
+    pub fn take_over_later_runs(&mut self, saved: State) -> Option<Baselines> {
+        let State { house, last_full_check, has_compared_reports, baselines, findings, reported_warnings } = saved;
+        self.findings.take_over(findings);
+        (self.house, self.last_full_check) = (house, last_full_check);
+        (self.has_compared_reports, self.reported_warnings) = (has_compared_reports, reported_warnings);
+        (baselines != self.baselines).then_some(baselines)
+    }
+
     /// Stores the resume points of `run`, and returns its findings together with those of earlier runs. Update
-    /// `findings` before this call.
-    pub fn record_completed_run(&mut self, run: CompletedRun<'_>) -> (ListedFindings, EarlierRuns) {
+    /// `findings` before this call. `later` has the resume points of runs that ended while this one was under way. They
+    /// take precedence, because they protect what those runs have seen.
+    pub fn record_completed_run(
+        &mut self,
+        run: CompletedRun<'_>,
+        later: Option<Baselines>,
+    ) -> (ListedFindings, EarlierRuns) {
         let (listed, carried_over) = self.findings.list_with(&run.findings);
         self.has_compared_reports |= run.has_compared_reports();
         let CompletedRun { extent, began_at, house, baselines: new_baselines, .. } = run;
@@ -87,6 +108,7 @@ impl State {
 
         let staff_records = self.baselines.staff.len();
         let new_staff_records = new_baselines.as_ref().map_or(0, |new| new.staff.len().saturating_sub(staff_records));
+        let kept = later.as_ref().or(new_baselines.as_ref());
         let earlier = EarlierRuns {
             extent,
             is_first,
@@ -97,7 +119,7 @@ impl State {
             unopened_decks: self.baselines.unopened_deck_count(),
             lacks_pins: self.baselines.lacks_pins(),
             closed_before: self.baselines.closed_books.until.map(Micros),
-            closed_until: new_baselines.as_ref().unwrap_or(&self.baselines).closed_books.until.map(Micros),
+            closed_until: kept.unwrap_or(&self.baselines).closed_books.until.map(Micros),
             staff_records,
             new_staff_records,
             findings: carried_over,
@@ -105,7 +127,10 @@ impl State {
         };
 
         // Without new resume points, keep the old ones, so that a bad log never becomes the baseline for later checks.
-        if let Some(new_baselines) = new_baselines {
+        if let Some(later) = later {
+            self.baselines = later;
+            new_baselines.inspect(|own| self.baselines.add_opened_decks(own));
+        } else if let Some(new_baselines) = new_baselines {
             self.baselines = new_baselines;
             self.house = house;
         } else if is_first {

@@ -42,6 +42,9 @@ pub struct SavedFinding {
     /// acknowledged record.
     #[serde(skip)]
     hash: Option<String>,
+    /// Whether another run saved the finding while this one was under way. This one may have read the rows too early.
+    #[serde(skip)]
+    is_later: bool,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -114,13 +117,27 @@ impl SavedFindings {
         Ok(())
     }
 
+    pub fn has_unacknowledged(&self) -> bool {
+        self.0.iter().any(|saved| saved.acknowledgement.is_none())
+    }
+
+    /// Replaces the findings with those that other runs have saved since these were read.
+    pub fn take_over(&mut self, mut saved: SavedFindings) {
+        let known: BTreeSet<&str> = self.0.iter().map(|own| own.finding.text.as_str()).collect();
+        for finding in &mut saved.0 {
+            finding.is_later = !known.contains(finding.finding.text.as_str());
+        }
+        *self = saved;
+    }
+
     /// Drops the findings that this run has cleared, and adds its new ones.
     pub fn update_from_run(&mut self, run: &CompletedRun<'_>) {
         let mut new: BTreeSet<&str> = run.findings.iter().map(|finding| finding.text.as_str()).collect();
         // Only a full check clears findings. An incremental check does not read old leaves, so it cannot distinguish a
         // repair from a record that was rewritten together with its leaf.
-        let is_covered =
-            |saved: &SavedFinding| run.extent == Extent::Full && saved.is_covered_by(run.scope, &run.summary);
+        let is_covered = |saved: &SavedFinding| {
+            run.extent == Extent::Full && !saved.is_later && saved.is_covered_by(run.scope, &run.summary)
+        };
         self.0.retain(|saved| new.remove(saved.finding.text.as_str()) || !is_covered(saved));
         let room = MAX_FINDINGS.saturating_sub(self.0.iter().filter(|saved| saved.acknowledgement.is_none()).count());
         let mut added = run.findings.iter().filter(|finding| new.remove(finding.text.as_str()));
@@ -154,7 +171,14 @@ impl SavedFindings {
     }
 
     fn push(&mut self, finding: pb::Finding, needs: RequiredCoverage, found_at: &str) {
-        self.0.push(SavedFinding { found_at: found_at.to_owned(), needs, finding, acknowledgement: None, hash: None });
+        self.0.push(SavedFinding {
+            found_at: found_at.to_owned(),
+            needs,
+            finding,
+            acknowledgement: None,
+            hash: None,
+            is_later: false,
+        });
     }
 
     /// Hashes each finding together with its currently stored records.

@@ -24,6 +24,8 @@ use crate::telemetry::write_to_stderr;
 pub(in crate::cli) enum Mode {
     /// Read-only access, which works while a dealer is running.
     Read,
+    /// Like `Read`. Once a Postgres database is open, its reads wait this long if the server is down.
+    LongRead(Duration),
     /// Write access, which is refused while a dealer is running.
     Write,
     /// Read-only access while a dealer is running, and write access otherwise. [`Store::is_shared`] returns true if the
@@ -46,10 +48,14 @@ pub(in crate::cli) async fn open(
         DatabaseUrl::Postgres(url) => {
             let settings = postgres_settings(url, config);
             let store = match mode {
-                Mode::Read => Box::pin(PostgresStore::open_reader(settings)).await,
+                Mode::Read | Mode::LongRead(_) => Box::pin(PostgresStore::open_reader(settings)).await,
                 _ => Box::pin(PostgresStore::open(settings)).await,
             };
-            Arc::new(store.with_context(context)?)
+            let store = store.with_context(context)?;
+            if let Mode::LongRead(limit) = mode {
+                Box::pin(store.wait_through_outages(limit)).await;
+            }
+            Arc::new(store)
         }
     })
 }
@@ -59,7 +65,7 @@ async fn open_sqlite(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
         check_readable(path)?;
     }
     Ok(match mode {
-        Mode::Read => SqliteStore::open_reader(path).await?,
+        Mode::Read | Mode::LongRead(_) => SqliteStore::open_reader(path).await?,
         Mode::Write => SqliteStore::open_existing(path).await?,
         Mode::WriteIfUnlocked => match SqliteStore::open_existing(path).await {
             Err(StoreError::Held) => SqliteStore::open_reader(path).await?,

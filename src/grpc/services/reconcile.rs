@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use crate::audit::{self, AuditWarning, Progress, Report, Scope};
+use crate::audit::{self, AuditWarning, Pace, Progress, Report, Scope};
 use crate::dealer::{Dealer, DealerError};
 use crate::grpc::convert::audit_coverage::AuditInputs;
 use crate::grpc::{convert, status};
@@ -45,7 +45,7 @@ pub(in crate::grpc) fn start_reconciliation(
     let keys = request.check_decks.then(|| dealer.sealing_keys().clone());
     let salt = World::system().random().map_err(|_| DealerError::NoEntropy)?;
     let verifier_keys = dealer.log().verifiers().cloned().collect();
-    let scope = Scope { keys, verifier_keys, salt, shares_store: true, ..requested };
+    let scope = Scope { keys, verifier_keys, salt, shares_store: true, pace: Pace::inside_dealer(), ..requested };
 
     let permit = dealer.begin_reconciliation()?;
     let (sender, receiver) = mpsc::channel(QUEUE_CAPACITY);

@@ -174,7 +174,12 @@ fn decode_each<T, U>(list: &str, items: &[T], read: impl Fn(&T) -> Decoded<U>) -
         field: format!("{list}[{place}].{}", inner.field),
         ..inner
     };
-    items.iter().enumerate().map(|(place, item)| read(item).map_err(|inner| at(place, inner))).collect()
+    // `collect` would not know the length, and so would grow the list several times.
+    let mut decoded = Vec::with_capacity(items.len());
+    for (place, item) in items.iter().enumerate() {
+        decoded.push(read(item).map_err(|inner| at(place, inner))?);
+    }
+    Ok(decoded)
 }
 
 fn bad_field(field: &str, expected: &'static str) -> InvalidRecordField {

@@ -36,6 +36,7 @@ pub use audit::records::{AuditReads, AuditedHand, Orphan, Row, StoredRecord, Sto
 pub use audit::reports::{ReportAudit, StoredHand as StoredHandRow, StoredOpening, StoredSeat, StoredSum, SumId};
 pub use audit::rows::{RepeatedLeaf, RowAudit};
 pub use audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
+pub use audit::sweep::{DealtHand, HandSweep, SweptHand, SweptRange};
 pub use catch_up::{CatchUp, Progress};
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub(crate) use commit::{encode_guests, idle_check_delay_ms, turn_check_delay_ms};

@@ -5,6 +5,7 @@ use super::audit::log::LogAudit;
 use super::audit::reports::ReportAudit;
 use super::audit::rows::RowAudit;
 use super::audit::schema::SchemaAudit;
+use super::audit::sweep::HandSweep;
 use super::catch_up::CatchUp;
 use super::currencies::CurrencyLists;
 use super::hand_lists::MonthlyPartitions;
@@ -50,6 +51,8 @@ pub struct Parts<'a> {
     pub schema: &'a dyn SchemaAudit,
     /// Reads many small tables and wallets at once. If `None`, an audit reads them one by one.
     pub bulk_audit: Option<&'a dyn BulkAudit>,
+    /// Reads hands in the order of the disk. If `None`, an audit reads them table by table.
+    pub hand_sweep: Option<&'a dyn HandSweep>,
     /// Reads the newest records of an open hand. If `None`, a dealer reloads a stale table in full.
     pub catch_up: Option<&'a dyn CatchUp>,
     /// Checks the link to the database. Only a store that several dealers write to needs it.
@@ -80,6 +83,7 @@ impl<'a> Parts<'a> {
             row_audit: store,
             schema: store,
             bulk_audit: None,
+            hand_sweep: None,
             catch_up: None,
             heartbeat: None,
             months: None,

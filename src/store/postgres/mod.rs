@@ -5,8 +5,8 @@
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `schema`; then `migrate`, `notify`, `read`, `snapshot` and `write`; then [`PostgresStore`], with its traits in
-//! `store`, `bulk_audit`, `catch_up`, `deck_keys`, `log`, `reports`, `row_audit`, `staff`, `stamps`, `tournaments`,
-//! `wallet_lists` and `webhooks`.
+//! `store`, `bulk_audit`, `catch_up`, `deck_keys`, `hand_sweep`, `log`, `reports`, `row_audit`, `staff`, `stamps`,
+//! `tournaments`, `wallet_lists` and `webhooks`.
 
 mod bulk_audit;
 mod catch_up;
@@ -14,6 +14,7 @@ mod clock;
 mod currencies;
 mod deck_keys;
 mod error;
+mod hand_sweep;
 mod lease;
 mod link;
 mod log;
@@ -133,6 +134,11 @@ impl PostgresStore {
         let mut store = PostgresStore::connect(settings, AlteredSchema::IsTolerated).await?;
         store.shares.lists = store.pool.new_limited_handle(vec![Arc::new(Semaphore::new(Semaphore::MAX_PERMITS))]);
         Ok(store)
+    }
+
+    /// Makes reads wait this long for a server that is down, and then go on unless it may have lost commits.
+    pub(crate) async fn wait_through_outages(&self, limit: std::time::Duration) {
+        self.pool.wait_through_outages(limit).await;
     }
 
     async fn connect(settings: PostgresSettings, altered: AlteredSchema) -> Result<PostgresStore, StoreError> {

@@ -192,6 +192,7 @@ impl Store for PostgresStore {
     fn parts(&self) -> Parts<'_> {
         Parts {
             bulk_audit: Some(self),
+            hand_sweep: Some(self),
             catch_up: Some(self),
             heartbeat: Some(self),
             months: Some(self),
@@ -255,30 +256,7 @@ impl AuditReads for PostgresStore {
     }
 
     async fn strays(&self, limit: u32) -> Result<Vec<Orphan>, StoreError> {
-        let mut strays = Vec::new();
-        for (what, missing, sql) in audit::HAND_ORPHAN_CHECKS {
-            let mut next = Some(Uuid::nil());
-            let mut found = 0;
-            while let Some(first) = next {
-                let page = self.shares.lists.read(|| audit::orphans_query(sql, first)).await?;
-                next = page.last().and_then(|(last, _)| last.as_u128().checked_add(1)).map(Uuid::from_u128);
-
-                for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
-                    found += 1;
-                    strays.push(Orphan { what: format!("{what} of hand {hand}"), missing });
-                }
-                if found >= limit {
-                    break;
-                }
-            }
-        }
-
-        for (what, missing, sql) in audit::RECORD_ORPHAN_CHECKS {
-            let names: Vec<(String,)> =
-                self.shares.lists.run_slow_read(sqlx::query_as(sql).bind(i64::from(limit))).await?;
-            strays.extend(names.into_iter().map(|(name,)| Orphan { what: format!("{what} {name}"), missing }));
-        }
-        Ok(strays)
+        audit::find_orphans(&self.shares.lists, Some(Uuid::nil()), limit).await
     }
 }
 

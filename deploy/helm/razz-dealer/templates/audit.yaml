@@ -31,8 +31,8 @@ spec:
     metadata: {{- include "razz.metadata" (list . nil nil) | nindent 6 }}
     spec:
       backoffLimit: 0
-      # A run that hangs must fail before the next night.
-      activeDeadlineSeconds: 72000
+      # A run that hangs must fail before the next one: after 20 hours, or after 27 days if it checks everything.
+      activeDeadlineSeconds: {{ eq $job "nightly" | ternary "72000" "2332800" }}
       template:
         metadata: {{- include "razz.podMetadata" $pod | nindent 10 }}
         spec:

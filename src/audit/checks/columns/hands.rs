@@ -20,7 +20,7 @@ const RESULTS_PER_PAGE: u32 = 10 * PAGE;
 
 /// The expected `wake_after` of each hand at a table, computed from the records.
 #[derive(Default)]
-pub struct ExpectedWakeTimes {
+struct ExpectedWakeTimes {
     /// The expected values, keyed by the hand number at which the value changes. The value is `None` for hands that
     /// cannot be replayed.
     changes: BTreeMap<u64, Option<u32>>,
@@ -29,7 +29,7 @@ pub struct ExpectedWakeTimes {
 }
 
 impl ExpectedWakeTimes {
-    pub fn add_hand(&mut self, number: u64, played: Option<&PlayedHand>) {
+    fn add_hand(&mut self, number: u64, played: Option<&PlayedHand>) {
         let wake_after = played.map(|played| idle_check_delay_ms(played.hand.opening()));
         if self.wake_delay_ms(self.last) != wake_after {
             self.changes.insert(number, wake_after);
@@ -42,71 +42,135 @@ impl ExpectedWakeTimes {
     }
 }
 
-/// Checks the columns of a table's hands, including hands that the replay did not reach. An incremental audit skips
-/// the hands before `baseline_hand`. It reads that hand again, because all later hands must have a higher `ended`.
-/// `logged_hand` is the hand at which the next audit will resume. `prefetched` has the columns of all hands, if known.
-///
-/// Returns the lowest new `ended`, from which an incremental audit checks that end numbers are unique.
-pub async fn check_hand_columns(
-    inputs: &Inputs<'_>,
-    findings: &mut Findings,
-    pins: &mut Pins,
+/// Checks the columns of a table's hands in the order of their numbers, including hands that the replay does not reach.
+pub struct HandColumnsCheck {
     table: TableId,
-    [baseline_hand, logged_hand]: [u64; 2],
-    wake_times: &ExpectedWakeTimes,
-    mut prefetched: Option<Vec<HandColumns>>,
-) -> Result<Option<i64>, StoreError> {
-    let reads = inputs.store.parts().log_audit;
+    /// An incremental audit skips the hands before this one. It reads this hand again, because all later hands must
+    /// have a higher `ended`.
+    baseline_hand: i64,
+    wake_times: ExpectedWakeTimes,
+    end_numbers: PinnedColumn,
+    /// The number and the ID of the last hand that was checked. `None` after an unreadable row, which ends the check.
+    previous_hand: Option<(i64, HandId)>,
+    previous_end: i64,
+    first_end: Option<i64>,
+    /// The findings, which are listed after all others of the table.
+    deferred: Findings,
+}
 
-    let mut end_numbers = PinnedColumn::end_numbers(inputs, table, baseline_hand);
-    let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
-    let mut previous_hand = cursor_just_before(baseline_hand);
-    let mut previous_end = 0;
-    let mut first_end = None;
+impl HandColumnsCheck {
+    pub fn new(inputs: &Inputs<'_>, table: TableId, baseline_hand: u64) -> HandColumnsCheck {
+        let end_numbers = PinnedColumn::end_numbers(inputs, table, baseline_hand);
+        let baseline_hand = i64::try_from(baseline_hand).unwrap_or(i64::MAX);
+        HandColumnsCheck {
+            table,
+            baseline_hand,
+            wake_times: ExpectedWakeTimes::default(),
+            end_numbers,
+            previous_hand: Some(cursor_just_before(baseline_hand)),
+            previous_end: 0,
+            first_end: None,
+            deferred: Findings::default(),
+        }
+    }
 
-    loop {
-        let page = match prefetched.take() {
-            Some(all) => Ok(all),
-            None => reads.hand_columns(table, previous_hand, PAGE).await,
-        };
-        let page = findings.report_if_corrupt(&FindingLocation::table(table), page)?.unwrap_or_default();
+    /// Notes the next hand of the replay. `played` is `None` if it cannot be replayed.
+    pub fn add_hand(&mut self, number: u64, played: Option<&PlayedHand>) {
+        self.wake_times.add_hand(number, played);
+    }
+
+    /// Checks the columns that came with the latest hand of the replay, and first reads those of any hands before it.
+    /// No other hand may have its number, or a lower one than 1. `logged_hand` is the hand at which the next audit will
+    /// resume, so far.
+    pub async fn check_known(
+        &mut self,
+        inputs: &Inputs<'_>,
+        columns: &HandColumns,
+        logged_hand: u64,
+    ) -> Result<(), StoreError> {
+        let Some((previous, _)) = self.previous_hand else { return Ok(()) };
+        let gap = columns.number.saturating_sub(previous.max(0));
+        if gap > 1 {
+            // The read ends with this hand.
+            let limit = u32::try_from(gap).unwrap_or(PAGE).min(PAGE);
+            self.check_until(inputs, columns.number, limit, logged_hand, None).await?;
+        }
+        self.check_row(columns, logged_hand);
+        Ok(())
+    }
+
+    /// Checks the remaining hands. `prefetched` has the columns of all hands, if they are known.
+    ///
+    /// Returns the lowest new `ended`, from which an incremental audit checks that end numbers are unique.
+    pub async fn finish(
+        mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        pins: &mut Pins,
+        logged_hand: u64,
+        prefetched: Option<Vec<HandColumns>>,
+    ) -> Result<Option<i64>, StoreError> {
+        let result = self.check_until(inputs, i64::MAX, PAGE, logged_hand, prefetched).await;
+        findings.add_deferred(&mut self.deferred);
+        result?;
+        pins.end_numbers.extend(self.end_numbers.finish().map(|segments| (self.table, segments)));
+        Ok(self.first_end)
+    }
+
+    /// Checks the hands before the number `end`, or all hands if that is the highest possible number.
+    async fn check_until(
+        &mut self,
+        inputs: &Inputs<'_>,
+        end: i64,
+        limit: u32,
+        logged_hand: u64,
+        mut prefetched: Option<Vec<HandColumns>>,
+    ) -> Result<(), StoreError> {
+        while let Some(after) = self.previous_hand {
+            let page = match prefetched.take() {
+                Some(all) => Ok(all),
+                None => inputs.store.parts().log_audit.hand_columns(self.table, after, limit).await,
+            };
+            let Some(mut page) = self.deferred.report_if_corrupt(&FindingLocation::table(self.table), page)? else {
+                self.previous_hand = None;
+                break;
+            };
+
+            page.retain(|columns| columns.number < end || end == i64::MAX);
+            for columns in &page {
+                self.check_row(columns, logged_hand);
+            }
+            if page.len() < limit as usize {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_row(&mut self, columns: &HandColumns, logged_hand: u64) {
+        let Some((previous_number, _)) = self.previous_hand else { return };
+        let id = HandId(columns.hand.into_bytes());
+        let number = u64::try_from(columns.number).unwrap_or(0);
+        let at = FindingLocation::hand(self.table, number, id);
+
+        if let Err(what) = check_hand_number(columns.number, previous_number)
+            .and_then(|()| check_end_number(columns, self.previous_end))
+        {
+            self.deferred.add(Finding::Record { at: at.clone(), what });
+        }
+        if let Some((found, expected)) = columns.wake_after.zip(self.wake_times.wake_delay_ms(number)) {
+            let (found, expected) = (clamp_millis_to_i32(found), clamp_millis_to_i32(expected));
+            self.deferred.compare_stored_value(&at, "its `wake_after`", &found, &expected);
+        }
 
         // The baseline's own hand is read again, but is not new.
-        let new_ends = page.iter().filter(|hand| hand.number > baseline_hand).filter_map(|hand| hand.min_ended);
-        first_end = new_ends.chain(first_end).min();
-
-        for columns in &page {
-            let id = HandId(columns.hand.into_bytes());
-            let number = u64::try_from(columns.number).unwrap_or(0);
-            let at = FindingLocation::hand(table, number, id);
-
-            let (previous_number, _) = previous_hand;
-            if let Err(what) = check_hand_number(columns.number, previous_number)
-                .and_then(|()| check_end_number(columns, previous_end))
-            {
-                findings.add(Finding::Record { at: at.clone(), what });
-            }
-            if let Some((found, expected)) = columns.wake_after.zip(wake_times.wake_delay_ms(number)) {
-                findings.compare_stored_value(
-                    &at,
-                    "its `wake_after`",
-                    &clamp_millis_to_i32(found),
-                    &clamp_millis_to_i32(expected),
-                );
-            }
-
-            if let Some(ended) = columns.min_ended.filter(|_| columns.number > baseline_hand) {
-                end_numbers.check_value(findings, number, ended, number <= logged_hand);
-            }
-
-            previous_hand = (columns.number, id);
-            previous_end = columns.min_ended.unwrap_or(previous_end);
+        if let Some(ended) = columns.min_ended.filter(|_| columns.number > self.baseline_hand) {
+            self.first_end = self.first_end.into_iter().chain([ended]).min();
+            self.end_numbers.check_value(&mut self.deferred, number, ended, number <= logged_hand);
         }
 
-        if page.len() < PAGE as usize {
-            pins.end_numbers.extend(end_numbers.finish().map(|segments| (table, segments)));
-            return Ok(first_end);
-        }
+        self.previous_hand = Some((columns.number, id));
+        self.previous_end = columns.min_ended.unwrap_or(self.previous_end);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::audit::checks::chips::compare_currency;
 use crate::audit::checks::times::TimeCheck;
-use crate::audit::context::{Findings, Inputs, format_list};
+use crate::audit::context::{BEFORE_FIRST_RECORD, Findings, Inputs, format_list};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::{Currency, TableState};
 use crate::ledger::TableId;
@@ -47,7 +47,7 @@ pub fn compare_columns(
     }
 
     if let Some(first) = columns.first_seq.filter(|first| *first < 1) {
-        let what = format!("there is a record {first}, but the first one should be 1");
+        let what = format!("there is a record {first}, {BEFORE_FIRST_RECORD}");
         findings.add(Finding::Record { at: at.clone(), what });
     }
     if columns.lacks_hand {

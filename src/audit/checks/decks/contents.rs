@@ -3,119 +3,131 @@
 use super::envelopes::{check_envelope, deck_reader};
 use super::lost::LostDecks;
 use super::seeds::RecentSeeds;
-use crate::audit::context::{Findings, Inputs, Yielder};
+use crate::audit::context::{Findings, Inputs};
 use crate::audit::data::{Finding, FindingLocation};
-use crate::engine::{DeckOrigin, RecordedDeck};
+use crate::engine::{DeckOrigin, Hand, RecordedDeck};
 use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys};
-use crate::ledger::{HandId, TableId};
+use crate::ledger::TableId;
 use crate::record::HandRecord;
-use crate::replay::{KnownDeck, RuleViolation, check_hand_follows_rules};
+use crate::replay::{KnownDeck, RuleViolation, check_hand_follows_rules, is_decided_by_engine};
 use crate::store::{AuditedHand, SealedDeck, StoreError};
 
-/// A hand whose deck has not been decrypted and checked yet.
-pub struct PendingDeck {
-    pub stored: AuditedHand,
-    /// The deck commitment in the hand's first record. `None` if the hand cannot be replayed.
-    pub bond: Option<RecordedDeck>,
-    /// Whether the next incremental audit will start after this hand.
-    pub is_in_baseline: bool,
+/// The findings about decks are listed after those of this many hands.
+const HANDS_PER_BATCH: u32 = 100;
+
+/// A hand's deck. It is decrypted before the hand is replayed, so that one replay serves both checks.
+pub struct HandDeck {
+    /// `None` if the deck is missing.
+    sealed: Option<SealedDeck>,
+    /// `None` if the key is not available. The error is the text of a finding.
+    decrypted: Result<Option<(DeckSecret, SaltedDeck)>, String>,
+    /// Whether the engine gives each record so far when it has this deck.
+    follows_rules: bool,
+}
+
+impl HandDeck {
+    /// Compares the next record with what the engine does in the hand `before` it.
+    pub fn observe_record(&mut self, before: &Hand, record: &HandRecord) {
+        if let Ok(Some((_, deck))) = &self.decrypted {
+            self.follows_rules = self.follows_rules && is_decided_by_engine(before, &record.events, &deck.deck);
+        }
+    }
 }
 
 #[derive(Default)]
 pub struct DeckCheck {
-    /// Recently replayed hands, whose decks are read in one batch.
-    pub pending: Vec<PendingDeck>,
+    /// The findings of the current batch.
+    deferred: Findings,
+    hands_in_batch: u32,
     seeds: RecentSeeds,
-    yielder: Yielder,
 }
 
 impl DeckCheck {
-    /// Decrypts the deck of each pending hand, and compares it with the hand's deck root and records. Without the
-    /// deck's key, checks only its envelope. Returns the number of decrypted decks whose hand has `is_in_baseline` set.
-    pub async fn check_decks(
+    /// Decrypts a hand's deck, and reads it first unless it is `known`. Returns `None` if this audit does not read
+    /// decks with their hands, or if the deck's row is unreadable.
+    pub async fn open_deck(
         &mut self,
         inputs: &Inputs<'_>,
-        findings: &mut Findings,
-        lost: &mut LostDecks,
         table: TableId,
-    ) -> Result<u64, StoreError> {
-        let hands = std::mem::take(&mut self.pending);
-        let Some(reads) = deck_reader(inputs).filter(|_| !hands.is_empty()) else { return Ok(0) };
-        let read_result = reads.decks_of(&hands.iter().map(|hand| hand.stored.id).collect::<Vec<_>>()).await;
-        let Some(sealed_decks) = findings.report_if_corrupt(&FindingLocation::table(table), read_result)? else {
-            return Ok(0);
-        };
+        hand: &AuditedHand,
+        known: Option<SealedDeck>,
+    ) -> Result<Option<HandDeck>, StoreError> {
+        let Some(reads) = deck_reader(inputs) else { return Ok(None) };
+        self.hands_in_batch += 1;
 
-        let mut opened_in_baseline = 0;
-        for hand in hands {
-            let decrypted = self.open_and_note_deck(inputs, findings, lost, table, &hand, &sealed_decks);
-            let PendingDeck { stored, bond, is_in_baseline } = hand;
-            let at = FindingLocation::hand(table, stored.number, stored.id);
-
-            // A missing or invalid deck counts too: it is not skipped, but gets a finding below.
-            let lacks_key = matches!(decrypted, Ok(None));
-            let counts_as_opened = inputs.scope.keys.is_some() && !lacks_key;
-            findings.coverage().opened_decks += u64::from(counts_as_opened);
-            opened_in_baseline += u64::from(counts_as_opened && is_in_baseline);
-
-            let is_replayable = bond.is_some();
-            let is_finished = !stored.results.is_empty();
-            match decrypted {
-                Err(what) => findings.add(Finding::Deck { at, what }),
-                // Skip open hands, because a finding could reveal something about hidden cards to a player.
-                Ok(Some(deck)) if is_replayable && is_finished => {
-                    replay_hand_with_deck(findings, at, &stored, &deck);
-                }
-                Ok(_) => {}
-            }
-            self.yielder.yield_periodically().await;
+        let mut sealed = known;
+        if sealed.is_none() {
+            let read = reads.decks_of(&[hand.id]).await;
+            let Some(found) = self.deferred.report_if_corrupt(&FindingLocation::table(table), read)? else {
+                return Ok(None);
+            };
+            sealed = found.into_iter().next().map(|(_, deck)| deck);
         }
-        Ok(opened_in_baseline)
+
+        let present = sealed.as_ref().ok_or_else(|| "it is missing".to_owned());
+        let decrypted = present.and_then(|sealed| decrypt_deck(inputs.scope.keys.as_ref(), hand, sealed));
+        Ok(Some(HandDeck { sealed, decrypted, follows_rules: true }))
     }
 
-    /// Finds a hand's deck in `sealed_decks`, decrypts it, and notes whether it was opened. Returns `None` if its key
-    /// is not available, and the text of a finding if the deck is missing or invalid.
-    fn open_and_note_deck(
+    /// Compares a deck with its hand's records, and with the commitment `bond` in the first one, which is `None` if the
+    /// hand cannot be replayed. Returns whether the deck counts as opened.
+    pub fn check_deck(
         &mut self,
         inputs: &Inputs<'_>,
         findings: &mut Findings,
         lost: &mut LostDecks,
-        table: TableId,
-        PendingDeck { stored, bond, .. }: &PendingDeck,
-        sealed_decks: &[(HandId, SealedDeck)],
-    ) -> Result<Option<SaltedDeck>, String> {
-        let sealed_or_missing =
-            sealed_decks.iter().find(|(id, _)| *id == stored.id).ok_or_else(|| "it is missing".to_owned());
+        (table, stored): (TableId, &AuditedHand),
+        bond: Option<RecordedDeck>,
+        HandDeck { sealed, decrypted, follows_rules }: HandDeck,
+    ) -> bool {
+        let at = FindingLocation::hand(table, stored.number, stored.id);
+        let is_finished = !stored.results.is_empty();
 
         // Check for reused seeds here only in a single-table audit. An audit of all tables has a separate job for that.
-        let is_finished = !stored.results.is_empty();
-        if let Ok((_, sealed_deck)) = sealed_or_missing
-            && inputs.scope.only.is_some()
-            && is_finished
-        {
-            self.seeds.check_seed_reuse(
-                inputs,
-                findings,
-                &FindingLocation::hand(table, stored.number, stored.id),
-                sealed_deck,
-            );
+        if let Some(sealed) = sealed.as_ref().filter(|_| inputs.scope.only.is_some() && is_finished) {
+            self.seeds.check_seed_reuse(inputs, &mut self.deferred, &at, sealed);
         }
 
-        let keys = inputs.scope.keys.as_ref();
-        let decrypted =
-            sealed_or_missing.clone().and_then(|(_, sealed_deck)| decrypt_deck(keys, stored, *bond, sealed_deck));
-        match (&decrypted, sealed_or_missing) {
-            (Ok(Some(_)), _) => lost.note_opened_deck(inputs, findings, table, stored.number),
-            (Ok(None), Ok((_, sealed_deck))) => lost.note_deck_without_key(inputs, table, stored, sealed_deck),
-            // The deck is missing or invalid. `decrypted` holds the error in both cases.
-            _ => {}
+        let mut has_key = inputs.scope.keys.is_some();
+        match decrypted {
+            // A missing or invalid deck counts as opened too: it is not skipped, but gets a finding.
+            Err(what) => self.deferred.add(Finding::Deck { at, what }),
+            Ok(None) => {
+                has_key = false;
+                sealed.inspect(|sealed| lost.note_deck_without_key(inputs, table, stored, sealed));
+            }
+            Ok(Some((secret, deck))) => {
+                if let Some(Err(what)) = bond.map(|bond| check_bond(stored, bond, &secret, &deck)) {
+                    self.deferred.add(Finding::Deck { at, what: what.to_owned() });
+                } else {
+                    lost.note_opened_deck(inputs, findings, table, stored.number);
+                    // Skip open hands, because a finding could reveal something about hidden cards to a player.
+                    if bond.is_some() && is_finished && !follows_rules {
+                        replay_hand_with_deck(&mut self.deferred, at, stored, &deck);
+                    }
+                }
+            }
         }
-        decrypted
+
+        findings.coverage().opened_decks += u64::from(has_key);
+        has_key
+    }
+
+    /// Lists the findings if their batch is full. Call this after each hand.
+    pub fn end_hand(&mut self, findings: &mut Findings) {
+        if self.hands_in_batch >= HANDS_PER_BATCH {
+            self.end_batch(findings);
+        }
+    }
+
+    pub fn end_batch(&mut self, findings: &mut Findings) {
+        self.hands_in_batch = 0;
+        findings.add_deferred(&mut self.deferred);
     }
 }
 
-/// Runs each of the hand's commands through the engine again. With the whole deck, this also detects a mucked hand
-/// that would have won.
+/// Runs each of the hand's commands through the engine again, to say which rule is broken. With the whole deck, this
+/// also detects a mucked hand that would have won.
 fn replay_hand_with_deck(findings: &mut Findings, at: FindingLocation, stored: &AuditedHand, deck: &SaltedDeck) {
     // No record is dropped here, because the replay has already decoded all of them.
     let records = stored.records.iter().filter_map(|row| HandRecord::decode(&row.record.bytes).ok());
@@ -134,37 +146,42 @@ fn replay_hand_with_deck(findings: &mut Findings, at: FindingLocation, stored: &
     }
 }
 
-/// Decrypts a deck and compares it with the commitment in the hand's first record. Returns `None` if `keys` does not
-/// contain its key.
+/// Returns `None` if `keys` does not contain the deck's key.
 fn decrypt_deck(
     keys: Option<&SealingKeys>,
     hand: &AuditedHand,
-    recorded: Option<RecordedDeck>,
-    sealed_deck: &SealedDeck,
-) -> Result<Option<SaltedDeck>, String> {
-    check_envelope(sealed_deck)?;
+    sealed: &SealedDeck,
+) -> Result<Option<(DeckSecret, SaltedDeck)>, String> {
+    check_envelope(sealed)?;
 
-    let Some(keys) = keys else { return Ok(None) };
-    let secret = match keys.open(hand.id.0, hand.number, &sealed_deck.sealed) {
-        Ok(secret) => secret,
-        Err(SealError::WrongKey { .. }) => return Ok(None),
-        Err(error) => return Err(error.to_string()),
-    };
-    let deck = secret.dealt();
+    match keys.map(|keys| keys.open(hand.id.0, hand.number, &sealed.sealed)) {
+        None | Some(Err(SealError::WrongKey { .. })) => Ok(None),
+        Some(Err(error)) => Err(error.to_string()),
+        Some(Ok(secret)) => {
+            let deck = secret.dealt();
+            Ok(Some((secret, deck)))
+        }
+    }
+}
 
-    // A hand that cannot be replayed has no commitment to compare with.
-    let Some(recorded) = recorded else { return Ok(Some(deck)) };
-    if recorded.root != deck.commit(HandRef(hand.id.0)).root().0 {
-        return Err("it was replaced by a deck that does not have the root in the first record".to_owned());
+/// Compares a deck with the commitment in its hand's first record.
+fn check_bond(
+    hand: &AuditedHand,
+    bond: RecordedDeck,
+    secret: &DeckSecret,
+    deck: &SaltedDeck,
+) -> Result<(), &'static str> {
+    if bond.root != deck.commit(HandRef(hand.id.0)).root().0 {
+        return Err("it was replaced by a deck that does not have the root in the first record");
     }
 
-    match (secret, recorded.origin) {
+    match (secret, bond.origin) {
         (DeckSecret::Script { .. }, DeckOrigin::OsEntropy) => {
-            Err("it is a script, but the first record calls it random".to_owned())
+            Err("it is a script, but the first record calls it random")
         }
         (DeckSecret::Seed(_), DeckOrigin::Scripted) => {
-            Err("it comes from a seed, but the first record calls it scripted".to_owned())
+            Err("it comes from a seed, but the first record calls it scripted")
         }
-        _ => Ok(Some(deck)),
+        _ => Ok(()),
     }
 }

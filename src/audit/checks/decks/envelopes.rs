@@ -6,15 +6,18 @@ use crate::fairness::sealed_with;
 use crate::ledger::HandId;
 use crate::store::{LogAudit, SealedDeck, StoreError, StoredDeck};
 
-/// Returns the reader for decks if this audit reads them table by table, and `None` otherwise. An audit reads decks
-/// table by table if it has keys to decrypt them, or if it is incremental.
+/// Returns the reader for decks if this audit reads them with their hands, and `None` otherwise. An audit does so
+/// if it has keys to decrypt them, or if it is incremental.
 pub fn deck_reader<'a>(inputs: &Inputs<'a>) -> Option<&'a dyn LogAudit> {
     (inputs.scope.keys.is_some() || inputs.starting_baselines().is_some()).then(|| inputs.store.parts().log_audit)
 }
 
-/// Checks the envelopes of all decks. Does nothing if decks are read table by table.
-pub async fn check_all_deck_envelopes(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<(), StoreError> {
-    let mut after = None;
+/// Checks the envelopes of all decks after the hand `after`. Does nothing if decks are read with their hands.
+pub async fn check_all_deck_envelopes(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    mut after: Option<HandId>,
+) -> Result<(), StoreError> {
     while deck_reader(inputs).is_none()
         && let Some(page) = read_next_decks(inputs, findings, &mut after).await?
     {

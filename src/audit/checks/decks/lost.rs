@@ -92,6 +92,10 @@ impl LostDecks {
         self.opened.extend(other.opened);
     }
 
+    pub fn has_any(&self) -> bool {
+        !self.lost.0.is_empty()
+    }
+
     /// Changes the state to save for a table. Does nothing if this audit saves no state.
     fn update_opened(&mut self, inputs: &Inputs<'_>, table: TableId, change: impl FnOnce(&mut OpenedDecks)) {
         if let Some(earlier) = inputs.earlier {

@@ -43,6 +43,7 @@ pub struct LeafSequence {
     page: VecDeque<NumberedLeaf>,
     /// The number at which the next page begins. `None` after the last page.
     next_page: Option<u64>,
+    page_size: u32,
     /// Whether to search the queue of new leaves too. The queue has no database index, so it is searched only after a
     /// leaf turns out to be missing from the log.
     with_queue: bool,
@@ -73,13 +74,20 @@ impl LeafSequence {
     async fn next_leaf_up_to(&mut self, log: LogSnapshot<'_>, last: u64) -> Result<Option<NumberedLeaf>, StoreError> {
         if let (true, Some(first)) = (self.page.is_empty(), self.next_page) {
             let keys = self.series.leaf_key(first)..self.series.leaf_key(u64::MAX);
-            self.load_page(log.reads.leaves_by_key(keys, self.with_queue, PAGE).await?);
+            let mut limit = self.page_size;
+            let mut rows = log.reads.leaves_by_key(keys.clone(), self.with_queue, limit).await?;
+            // A page that is full of leaves of one record would hide the further ones.
+            if limit < PAGE && rows.len() >= limit as usize && !has_several_subjects(&rows) {
+                limit = PAGE;
+                rows = log.reads.leaves_by_key(keys, self.with_queue, limit).await?;
+            }
+            self.load_page(rows, limit);
         }
         Ok(self.page.pop_front_if(|entry| entry.number <= last))
     }
 
-    fn load_page(&mut self, rows: Vec<KnownLeaf>) {
-        let is_full = rows.len() >= PAGE as usize;
+    fn load_page(&mut self, rows: Vec<KnownLeaf>, limit: u32) {
+        let is_full = rows.len() >= limit as usize;
 
         // Skip unreadable leaves, because the tree check reports them.
         let entry = |stored: KnownLeaf| {
@@ -108,6 +116,7 @@ impl LeafSequence {
             series,
             page: VecDeque::new(),
             next_page,
+            page_size: PAGE,
             with_queue: false,
             previous: logged.leaf,
             logged,
@@ -119,8 +128,13 @@ impl LeafSequence {
     /// Uses `leaves`, if they are known, as the first page. They must be all the leaves that the log has of the series.
     pub fn with_all_leaves(mut self, leaves: Option<Vec<KnownLeaf>>) -> LeafSequence {
         if let Some(leaves) = leaves {
-            self.load_page(leaves);
+            self.load_page(leaves, PAGE);
         }
+        self
+    }
+
+    pub const fn in_pages_of(mut self, page_size: u32) -> LeafSequence {
+        self.page_size = page_size;
         self
     }
 
@@ -256,6 +270,12 @@ impl LeafSequence {
         }
         Ok(next)
     }
+}
+
+/// Whether the readable leaves are those of more than one record.
+fn has_several_subjects(rows: &[KnownLeaf]) -> bool {
+    let mut keys = rows.iter().filter_map(|row| Some(Leaf::decode(&row.bytes).ok()?.subject.key()));
+    keys.next().zip(keys.next_back()).is_some_and(|(first, last)| first != last)
 }
 
 /// Whether the leaf was in the log when the audit began. If it was not, its record may have been stored after the

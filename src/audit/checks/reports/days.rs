@@ -14,6 +14,7 @@ use crate::store::reports::{Figure, Scope, Span};
 const DAY: i64 = Span::Day.length();
 
 /// Daily totals, either of the stored report rows or of the rows computed from the records.
+#[derive(Clone)]
 pub struct DailyTotals {
     /// A salt that prevents the house from searching for other rows with the same fingerprint.
     salt: [u8; 16],
@@ -63,6 +64,15 @@ impl Hasher for ByteCollector {
 impl DailyTotals {
     pub const fn new(salt: [u8; 16]) -> DailyTotals {
         DailyTotals { salt, totals: BTreeMap::new() }
+    }
+
+    pub fn merge(&mut self, other: DailyTotals) {
+        for (group, more) in other.totals {
+            let total = self.totals.entry(group).or_default();
+            total.rake += more.rake;
+            total.count += more.count;
+            total.fingerprint = total.fingerprint.wrapping_add(more.fingerprint);
+        }
     }
 
     pub fn add_sum(&mut self, StoredSum { id, subtotal }: &StoredSum) {

@@ -78,6 +78,10 @@ impl Exclusions {
         self.suspended.extend(other.suspended);
     }
 
+    pub const fn is_empty(&self) -> bool {
+        self.suspended.is_empty()
+    }
+
     /// Keeps a table record for `check_exclusions` if it lies inside a suspension. `transfer` is the wallet transfer
     /// that the record caused.
     pub fn note_table_record(

@@ -79,6 +79,10 @@ impl ClockEvidence {
         self.mismatches.push((signed_at, stored_at));
     }
 
+    pub const fn is_empty(&self) -> bool {
+        self.signed_steps.is_empty() && self.stored_steps.is_empty() && self.mismatches.is_empty()
+    }
+
     pub fn append(&mut self, other: &mut ClockEvidence) {
         self.signed_steps.append(&mut other.signed_steps);
         self.stored_steps.append(&mut other.stored_steps);

@@ -39,6 +39,10 @@ impl TimeCheck {
         self.clock.append(&mut other.clock);
     }
 
+    pub const fn is_empty(&self) -> bool {
+        self.misdated.is_empty() && self.clock.is_empty()
+    }
+
     /// Compares a record's timestamp, actor and request ID with the columns of its row.
     pub fn compare_origin(
         &mut self,

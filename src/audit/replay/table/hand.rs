@@ -1,11 +1,11 @@
 //! Adds the next hand to a table's replay.
 
 use super::damage::rebuild_table_after_bad_hand;
+use super::hand_reader::ReadHand;
 use super::hand_records::replay_hand;
-use super::state::{HANDS_PER_PAGE, TableReplay};
+use super::state::TableReplay;
 use crate::audit::checks::books::BooksEntry;
-use crate::audit::checks::decks::contents::PendingDeck;
-use crate::audit::checks::decks::envelopes::deck_reader;
+use crate::audit::checks::columns::hands::HandColumnsCheck;
 use crate::audit::checks::log::sequence::LeafSequence;
 use crate::audit::data::{Finding, FindingLocation};
 use crate::audit::replay::job::ReplayJob;
@@ -13,14 +13,16 @@ use crate::evidence::{Leaf, Subject};
 use crate::record::{Hash, Seq};
 use crate::replay::PlayedHand;
 use crate::reports::count;
+use crate::store::reports::Batch;
 use crate::store::{AuditedHand, LatestHand, StoreError};
 
-/// Checks the next hand against its table, its leaf and its deck.
+/// Checks the next hand against its table, its leaf, its deck and its columns.
 pub async fn check_hand(
     job: &mut ReplayJob<'_>,
     replay: &mut TableReplay<'_>,
     leaves: &mut LeafSequence,
-    stored: AuditedHand,
+    column_check: &mut HandColumnsCheck,
+    ReadHand { stored, first, deck, columns }: ReadHand,
 ) -> Result<(), StoreError> {
     let table = replay.id;
     let id = stored.id;
@@ -28,14 +30,16 @@ pub async fn check_hand(
     job.unreported.hands += 1;
     job.shared.answers.add_hand(id);
 
-    let (played, events) = replay_hand(job, replay, &FindingLocation::hand(table, number, id), &stored).unzip();
+    let findings_before = job.findings.count();
+    let mut deck = replay.decks.open_deck(job.inputs, table, &stored, deck).await?;
+    let (played, events) = replay_hand(job, replay, &stored, first, deck.as_mut()).unzip();
     if played.is_none() {
         replay.since_deal.set_damaged();
         job.add_unreadable_entry();
     }
 
     apply_hand(job, replay, &stored, played.as_ref());
-    replay.wake_times.add_hand(number, played.as_ref());
+    column_check.add_hand(number, played.as_ref());
     let bond = played.as_ref().map(|played| played.hand.opening().bond);
 
     // A hand must have a leaf only if it had ended by the time the table's row was read, so let the row decide
@@ -51,23 +55,26 @@ pub async fn check_hand(
         let subject = Subject::Hand { table, number, hand: id };
         let position =
             leaves.compare_with_leaf(job.inputs, job.findings, &Leaf { subject, hash: last.record.hash }).await?;
-        if let Some((played, events)) = played.as_ref().zip(events) {
-            job.shared.reports.add_log_entry(position, |batch, index| {
-                count::add_finished_hand(batch, index, played, &events);
-            });
-        }
+        let add = played.as_ref().zip(events).map(|(played, events)| {
+            move |batch: &mut Batch, index| count::add_finished_hand(batch, index, played, &events)
+        });
+        job.add_report_entry(position, findings_before, add);
         if let Some(entry) = played.as_ref().and_then(BooksEntry::from_hand) {
             job.add_books_entry(&FindingLocation::hand(table, number, id), entry, position);
         }
     }
     replay.advance_baseline(leaves.is_logged(number));
 
-    if deck_reader(job.inputs).is_some() {
-        replay.decks.pending.push(PendingDeck { stored, bond, is_in_baseline: replay.is_at_baseline });
+    if let Some(deck) = deck {
+        let lost = &mut job.notes.lost_decks;
+        let is_opened = replay.decks.check_deck(job.inputs, job.findings, lost, (table, &stored), bond, deck);
+        replay.baseline.opened_decks += u64::from(is_opened && replay.is_at_baseline);
     }
-    if replay.decks.pending.len() >= HANDS_PER_PAGE as usize {
-        replay.baseline.opened_decks +=
-            replay.decks.check_decks(job.inputs, job.findings, &mut job.notes.lost_decks, table).await?;
+    replay.decks.end_hand(job.findings);
+
+    // Without a table, it is not known yet whether the next audit will resume after this hand.
+    if let Some(columns) = columns.filter(|_| replay.table.is_some()) {
+        column_check.check_known(job.inputs, &columns, replay.baseline.hand.number).await?;
     }
 
     replay.yielder.yield_periodically().await;

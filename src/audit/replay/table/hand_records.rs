@@ -4,22 +4,28 @@ use super::state::TableReplay;
 use crate::audit::checks::card_proofs::check_card_proof;
 use crate::audit::checks::chips::compare_results;
 use crate::audit::checks::conduct::{begin_next_hand, check_first_record_conduct};
+use crate::audit::checks::decks::contents::HandDeck;
 use crate::audit::checks::times::{Timelines, check_hand_id_timestamp};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::audit::replay::job::ReplayJob;
-use crate::engine::{DeckOrigin, Event};
+use crate::engine::{DeckOrigin, Event, Hand};
 use crate::record::{HandRecord, Stream, Tip};
 use crate::replay::{CutCheck, HandCards, PlayedHand};
 use crate::store::{AuditedHand, StoredRecord};
 
+/// Few hands have more events than this.
+const USUAL_EVENTS: usize = 96;
+
 /// Replays and checks a table's next hand, and returns the hand with its events. Returns `None` if the hand has no
-/// records, or if one of them cannot be replayed.
+/// records, or if one of them cannot be replayed. `first` is the first record, if that can be decoded.
 pub fn replay_hand(
     job: &mut ReplayJob<'_>,
     replay: &mut TableReplay<'_>,
-    at: &FindingLocation,
     stored: &AuditedHand,
+    mut first: Option<HandRecord>,
+    mut deck: Option<&mut HandDeck>,
 ) -> Option<(PlayedHand, Vec<Event>)> {
+    let at = &FindingLocation::hand(replay.id, stored.number, stored.id);
     let table = replay.table.as_ref().map(|played| played.table.state());
     let activity = &mut replay.since_deal;
     let previous_activity = begin_next_hand(job.findings, activity, stored.number, table);
@@ -28,7 +34,7 @@ pub fn replay_hand(
     let mut played: Option<PlayedHand> = None;
     let mut cards: Option<HandCards> = None;
     let mut cut_check = None;
-    let mut events = Vec::new();
+    let mut events = Vec::with_capacity(USUAL_EVENTS);
 
     for row in &stored.records {
         job.count_record();
@@ -37,15 +43,28 @@ pub fn replay_hand(
         let at = at.record(row.record.seq);
 
         // An invalid record ends the replay. Misconduct in a valid record is only reported, further below.
-        let applied = match &mut played {
-            Some(played) => played
-                .inspect_and_apply_record(&row.record, |hand, record| activity.check_hand_record(&at, hand, record)),
+        let mut compare_with_deck = |before: &Hand, record: &HandRecord| {
+            if let Some(deck) = &mut deck {
+                deck.observe_record(before, record);
+            }
+        };
+        let applied = if let Some(played) = &mut played {
+            played.inspect_and_apply_record(&row.record, |hand, record| {
+                compare_with_deck(hand, record);
+                activity.check_hand_record(&at, hand, record)
+            })
+        } else {
             // The first record begins the hand, and sets `played`.
-            None => PlayedHand::begin(stored.id, &row.record).map(|(new_hand, record)| {
+            let begun = match first.take() {
+                Some(record) => PlayedHand::begin_decoded(stored.id, &row.record, record),
+                None => PlayedHand::begin(stored.id, &row.record),
+            };
+            begun.map(|(new_hand, record)| {
                 played = Some(new_hand);
+                compare_with_deck(&Hand::default(), &record);
                 let conduct_result = check_first_record_conduct(&at, &record, table, &previous_activity, activity);
                 (record, conduct_result)
-            }),
+            })
         };
         let (record, conduct_result) = match applied {
             Ok(applied) => applied,

@@ -3,6 +3,7 @@
 mod baseline;
 mod damage;
 mod hand;
+mod hand_reader;
 mod hand_records;
 mod record;
 mod row;
@@ -10,8 +11,9 @@ mod state;
 
 use std::sync::Arc;
 
+use super::inbox::Inbox;
 use super::job::ReplayJob;
-use crate::audit::checks::columns::hands::check_hand_columns;
+use crate::audit::checks::columns::hands::HandColumnsCheck;
 use crate::audit::checks::conduct::{check_suspect_timeouts, observe_newer_records};
 use crate::audit::checks::log::sequence::LeafSequence;
 use crate::audit::checks::log::series::LeafSeries;
@@ -19,18 +21,29 @@ use crate::audit::context::{PAGE, Rows};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::evidence::{Leaf, Subject};
 use crate::ledger::TableId;
-use crate::record::{HandRecord, Hash, Seq, TableRecord};
+use crate::record::{Hash, Seq, TableRecord};
 use crate::reports::count;
-use crate::store::{AuditedHand, StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransferScope};
+use crate::store::reports::Batch;
+use crate::store::{StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransferScope};
 use baseline::resume_from_baseline;
 use hand::check_hand;
+use hand_reader::{HandReader, ReadHand};
 use record::replay_record;
 use row::{check_records_newer_than_row, compare_with_row};
-use state::{HANDS_PER_PAGE, TableReaders, TableReplay};
+use state::{TableReaders, TableReplay};
+
+/// How many records, transfers and leaves a replay in a sweep reads at once. Thousands of such replays share the
+/// memory.
+const ROWS_IN_SWEEP: u32 = 50;
 
 /// Checks a table and its hands up to the point at which its row was read, and returns its last hash. If the row is
-/// unreadable, everything is still replayed, but the result is not compared.
-pub async fn check_table(job: &mut ReplayJob<'_>, id: TableId, row: Option<&StoredTable>) -> Result<Hash, StoreError> {
+/// unreadable, everything is still replayed, but the result is not compared. A sweep delivers hands to `inbox`.
+pub async fn check_table(
+    job: &mut ReplayJob<'_>,
+    id: TableId,
+    row: Option<&StoredTable>,
+    inbox: Option<&mut Inbox<'_>>,
+) -> Result<Hash, StoreError> {
     let mut replay = TableReplay::new(id, row);
     if let Some(baseline) =
         job.inputs.starting_baselines().and_then(|start| start.tables.get(&id)).filter(|saved| saved.record.number > 0)
@@ -49,56 +62,60 @@ pub async fn check_table(job: &mut ReplayJob<'_>, id: TableId, row: Option<&Stor
     let number = replay.baseline.hand.number;
     let store = job.inputs.store;
     let query = TransferQuery::all(TransferScope::Table(id));
-    // In a store that is not shared, reading hands blocks commits, so use smaller pages and do not prefetch.
-    let page_size = if store.is_shared() { HANDS_PER_PAGE } else { HANDS_PER_PAGE / 2 };
+    let is_swept = inbox.is_some();
+    let part = if is_swept { ROWS_IN_SWEEP } else { PAGE };
     let mut readers = TableReaders {
         records: Rows::new(seq, PAGE, record_seq, |after, limit| store.table_records(id, Seq(after), limit))
+            .in_parts_of(part)
             .with_all_rows(job.prefetched.records.take()),
-        hands: Rows::new(
-            number,
-            page_size,
-            |hand: &AuditedHand| hand.number,
-            |after, limit| store.hands_of(id, after, limit),
-        )
-        .with_all_rows(job.prefetched.hands.take()),
+        hands: HandReader::new(job.inputs, id, number, job.prefetched.hands.take(), inbox.zip(row)).await?,
         transfers: Rows::new(seq, PAGE, table_seq, |after, limit| store.transfers(&query, Some(Seq(after)), limit))
+            .in_parts_of(part)
             .with_all_rows(job.prefetched.transfers.take()),
     };
 
-    if !store.is_shared() {
-        return replay_table(job, replay, &mut readers).await;
+    // In a store that is not shared, reading hands blocks commits, so do not prefetch.
+    if is_swept || !store.is_shared() {
+        return replay_table(job, replay, &mut readers, part).await;
     }
     // `prefetch` never completes. It only has to be polled while the replay runs.
-    let prefetch = readers.hands.read_ahead();
+    let prefetch = readers.hands.pages.read_ahead();
     tokio::select! {
         biased;
         never = prefetch => never,
-        hash = replay_table(job, replay, &mut readers) => hash,
+        hash = replay_table(job, replay, &mut readers, part) => hash,
     }
 }
 
 async fn replay_table(
     job: &mut ReplayJob<'_>,
     mut replay: TableReplay<'_>,
-    readers: &mut TableReaders<'_>,
+    readers: &mut TableReaders<'_, '_>,
+    rows_per_read: u32,
 ) -> Result<Hash, StoreError> {
     let TableReplay { id, row, baseline: initial_baseline, .. } = replay;
     let at = FindingLocation::table(id);
     let (last_record_seq, last_hand_number) = row.map_or((u64::MAX, u64::MAX), |row| (row.record.seq.0, row.hands));
     let mut record_leaves = LeafSequence::new(job.inputs, LeafSeries::Table(id), initial_baseline.record.number)
+        .in_pages_of(rows_per_read)
         .with_all_leaves(job.prefetched.record_leaves.take());
     let mut hand_leaves = LeafSequence::new(job.inputs, LeafSeries::Hands(id), initial_baseline.hand.number)
+        // Most tables have more hands than records.
+        .in_pages_of(PAGE.min(3 * rows_per_read))
         .with_all_leaves(job.prefetched.hand_leaves.take());
+    let mut columns = HandColumnsCheck::new(job.inputs, id, initial_baseline.hand.number);
+    let is_in_row = |hand: &ReadHand| hand.stored.number <= last_hand_number;
 
     // Merge the three streams: each table record comes after the hands that began before it, and with its transfers.
     while let Some(record) =
         readers.records.next_row(job.findings, &at, |next| record_seq(next) <= last_record_seq).await?
     {
-        let precedes_record = |hand: &AuditedHand| hand.number <= last_hand_number && begins_before(hand, &record);
-        while let Some(hand) = readers.hands.next_row(job.findings, &at, precedes_record).await? {
-            check_hand(job, &mut replay, &mut hand_leaves, hand).await?;
+        let precedes_record = |hand: &ReadHand| is_in_row(hand) && hand.begins_before(&record);
+        while let Some(hand) = readers.hands.next_hand(job.findings, &at, precedes_record).await? {
+            check_hand(job, &mut replay, &mut hand_leaves, &mut columns, hand).await?;
         }
 
+        let findings_before = job.findings.count();
         let mut transfers = Vec::new();
         let belongs_to_record = |next: &StoredTransfer| table_seq(next) <= record_seq(&record);
         while let Some(next) = readers.transfers.next_row(job.findings, &at, belongs_to_record).await? {
@@ -110,17 +127,15 @@ async fn replay_table(
         let position = record_leaves
             .compare_with_leaf(job.inputs, job.findings, &Leaf { subject, hash: record.record.hash })
             .await?;
-        if let Some(applied) = applied {
-            job.shared.reports.add_log_entry(position, |batch, index| {
-                count::add_table_record(batch, index, id, record.record.seq, &applied);
-            });
-        }
+        let seq = record.record.seq;
+        let add = applied.map(|it| move |batch: &mut Batch, index| count::add_table_record(batch, index, id, seq, &it));
+        job.add_report_entry(position, findings_before, add);
         replay.advance_baseline(record_leaves.is_logged(record_seq(&record)));
     }
 
     // Check the hands that began after the table's last record.
-    while let Some(hand) = readers.hands.next_row(job.findings, &at, |hand| hand.number <= last_hand_number).await? {
-        check_hand(job, &mut replay, &mut hand_leaves, hand).await?;
+    while let Some(hand) = readers.hands.next_hand(job.findings, &at, is_in_row).await? {
+        check_hand(job, &mut replay, &mut hand_leaves, &mut columns, hand).await?;
     }
 
     // A time-out in an open hand may be justified by a table record that is newer than the row.
@@ -130,8 +145,7 @@ async fn replay_table(
     check_suspect_timeouts(job.findings, &mut replay.since_deal);
     replay.deals_in_stops.warn_of_deals_in_stops(job.findings);
 
-    replay.baseline.opened_decks +=
-        replay.decks.check_decks(job.inputs, job.findings, &mut job.notes.lost_decks, id).await?;
+    replay.decks.end_batch(job.findings);
     job.notes.lost_decks.compare_deck_count(job.inputs, id);
 
     replay.baseline.logged_record = record_leaves.logged;
@@ -143,10 +157,9 @@ async fn replay_table(
         check_records_newer_than_row(job, &mut replay, row, readers).await?;
         compare_with_row(job, &replay, row).await?;
     }
-    let resume_points = [initial_baseline.hand.number, replay.baseline.hand.number];
-    let (pins, columns) = (&mut job.notes.pins, job.prefetched.hand_columns.take());
+    let (pins, prefetched) = (&mut job.notes.pins, job.prefetched.hand_columns.take());
     job.notes.first_end =
-        check_hand_columns(job.inputs, job.findings, pins, id, resume_points, &replay.wake_times, columns).await?;
+        columns.finish(job.inputs, job.findings, pins, replay.baseline.hand.number, prefetched).await?;
 
     Ok(finish_table(job, replay))
 }
@@ -171,14 +184,6 @@ fn table_seq(stored: &StoredTransfer) -> u64 {
     stored.transfer.kind.table().map_or(0, |(_, seq)| seq.0)
 }
 
-/// Whether a hand began before the given table record. If the hand's first record is unusable, falls back to the times
-/// at which the hand and the table record were stored.
-fn begins_before(hand: &AuditedHand, record: &StoredRecord) -> bool {
-    let Some(first) = hand.records.first() else { return true };
-    let start = HandRecord::decode(&first.record.bytes).ok().and_then(|record| record.start);
-    start.map_or(first.stored_at <= record.stored_at, |start| start.table_tip.seq < record.record.seq)
-}
-
 /// Reads a table's row and checks the table, in an audit of only that table. Returns its last hash.
 pub async fn check_single_table(job: &mut ReplayJob<'_>, id: TableId) -> Result<Hash, StoreError> {
     let at = FindingLocation::table(id);
@@ -198,7 +203,7 @@ pub async fn check_single_table(job: &mut ReplayJob<'_>, id: TableId) -> Result<
             // A table with a corrupt row is still replayed, without the row.
             let row = found_or_corrupt.flatten();
             add_table_to_totals(job, row.as_ref());
-            hash = check_table(job, id, row.as_ref()).await?;
+            hash = check_table(job, id, row.as_ref(), None).await?;
         }
     }
 

@@ -17,12 +17,12 @@ pub async fn check_records_newer_than_row(
     job: &mut ReplayJob<'_>,
     replay: &mut TableReplay<'_>,
     row: &StoredTable,
-    readers: &mut TableReaders<'_>,
+    readers: &mut TableReaders<'_, '_>,
 ) -> Result<(), StoreError> {
     let at = FindingLocation::table(replay.id);
     let highest_record = readers.records.highest_number(job.findings, &at).await?;
     let highest_transfer = readers.transfers.highest_number(job.findings, &at).await?;
-    let highest_hand = readers.hands.highest_number(job.findings, &at).await?;
+    let highest_hand = readers.hands.pages.highest_number(job.findings, &at).await?;
     let row_covers_all = highest_record.max(highest_transfer) <= row.record.seq.0 && highest_hand <= row.hands;
     if row_covers_all && !replay.has_ended {
         return Ok(());

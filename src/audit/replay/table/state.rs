@@ -1,6 +1,6 @@
 //! The state of a table's replay.
 
-use crate::audit::checks::columns::hands::ExpectedWakeTimes;
+use super::hand_reader::HandReader;
 use crate::audit::checks::conduct::ActivitySinceDeal;
 use crate::audit::checks::decks::contents::DeckCheck;
 use crate::audit::checks::staff::stops::DealsInStops;
@@ -11,16 +11,12 @@ use crate::engine::Currency;
 use crate::ledger::{HandId, PlayerResult, TableId};
 use crate::record::Hash;
 use crate::replay::PlayedTable;
-use crate::store::{AuditedHand, StoredRecord, StoredTable, StoredTransfer};
-
-/// The number of hands read per page. It is small, because each record can cost a disk read, and statements have a
-/// timeout.
-pub const HANDS_PER_PAGE: u32 = 100;
+use crate::store::{StoredRecord, StoredTable, StoredTransfer};
 
 /// The readers for a table's stored records, hands and transfers.
-pub struct TableReaders<'a> {
+pub struct TableReaders<'a, 'sweep> {
     pub records: Rows<'a, StoredRecord>,
-    pub hands: Rows<'a, AuditedHand>,
+    pub hands: HandReader<'a, 'sweep>,
     pub transfers: Rows<'a, StoredTransfer>,
 }
 
@@ -52,7 +48,6 @@ pub struct TableReplay<'a> {
     pub deals_in_stops: DealsInStops,
     pub decks: DeckCheck,
     pub since_deal: ActivitySinceDeal,
-    pub wake_times: ExpectedWakeTimes,
     /// The position at which the next audit will resume.
     pub baseline: TableBaseline,
     /// Whether `baseline` is still advancing with the replay. It stops at the first record or hand that has no leaf
@@ -78,7 +73,6 @@ impl TableReplay<'_> {
             deals_in_stops: DealsInStops::default(),
             decks: DeckCheck::default(),
             since_deal: ActivitySinceDeal::default(),
-            wake_times: ExpectedWakeTimes::default(),
             baseline: TableBaseline::default(),
             is_at_baseline: true,
             yielder: Yielder::default(),

@@ -9,6 +9,7 @@ mod state_file;
 mod unfinished;
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::Context;
 use clap::builder::{OsStringValueParser, TypedValueParser};
@@ -21,7 +22,7 @@ use self::outcome::CheckOutcome;
 use self::service::check_via_service;
 use self::state_file::StateFile;
 use crate::audit::state::{self, CompletedRun, HouseIdentity, ReportedWarnings, State};
-use crate::audit::{self, Extent, Progress, ReplayedBooks, Report, Scope};
+use crate::audit::{self, Extent, Pace, Progress, ReplayedBooks, Report, Scope};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::deck_check::DeckCheckArgs;
 use crate::cli::args::{VerifierKeys, database, parse_table};
@@ -84,6 +85,9 @@ pub(in crate::cli) struct ReconcileArgs {
     /// Postgres connection options.
     #[command(flatten)]
     postgres: PostgresConfig,
+    /// If Postgres goes down during the check, wait this long for it, and then go on.
+    #[arg(long, env = "RAZZ_DATABASE_OUTAGE_SECONDS", default_value = "1800", value_name = "S")]
+    database_outage_seconds: u32,
     /// Check only this table and its hands.
     #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
     table: Option<TableId>,
@@ -236,9 +240,11 @@ async fn check_database(
         require_all_decks,
         salt: World::system().random()?,
         shares_store: false,
+        pace: Pace::on_all_cores(args.postgres.database_connections),
     };
 
-    let store = match database::open(&url, &args.postgres, database::Mode::Read).await {
+    let mode = database::Mode::LongRead(Duration::from_secs(args.database_outage_seconds.into()));
+    let store = match database::open(&url, &args.postgres, mode).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context(
                 "cannot open the database to check it. If a running service has locked the database, use --connect \
@@ -324,11 +330,24 @@ async fn check_store(
     let house = HouseIdentity::read(store).await.with_context(describe_database)?;
     state.check_same_house(&house).with_context(|| file.name.clone())?;
 
+    // A full check can take days. The closing of books must be saved with this check's own resume points.
+    let lets_others_run = extent == Extent::Full && books.is_none() && state.allows_runs_during_full_check();
+    if lets_others_run {
+        file.unlock()?;
+    }
+
     let check = audit::check_since(store, scope, Some(&state.baselines), extent, books, &mut on_progress);
     let (report, result) = meter.show_during(check).await;
     *outcome = CheckOutcome::from_report(&report);
     let reworded = report.reworded_findings.clone();
     let baselines = result.map_err(|source| unfinished_error(report, source)).with_context(describe_database)?;
+
+    let mut later_baselines = None;
+    if lets_others_run {
+        let saved = file.lock_again().await?;
+        saved.check_same_house(&house).with_context(|| file.name.clone())?;
+        later_baselines = state.take_over_later_runs(saved);
+    }
 
     let run = CompletedRun {
         extent,
@@ -347,7 +366,7 @@ async fn check_store(
     // only after they are listed, but before the file is saved.
     let acknowledge_result = state.findings.acknowledge(&acknowledge, &reason, &run);
     let has_lost_reports = state.has_lost_reports(&run);
-    let (listed, earlier) = state.record_completed_run(run);
+    let (listed, earlier) = state.record_completed_run(run, later_baselines);
     outcome.summary.finding_count = i64::try_from(listed.failing.len()).unwrap_or(i64::MAX);
     (outcome.findings, outcome.acknowledged, outcome.ids) = (listed.failing, listed.acknowledged, listed.ids);
     outcome.earlier = Some(earlier);

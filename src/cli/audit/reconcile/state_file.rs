@@ -14,6 +14,7 @@ use crate::os::files::{self, AtomicFile};
 use crate::text::escape_for_terminal;
 
 const MISSING_FILE_ERROR: &str = "the file does not exist. If this is the first check, add --full";
+const LOCK_ERROR: &str = "cannot acquire the lock file";
 const LOCK_RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// A state file, locked against concurrent runs.
@@ -21,7 +22,7 @@ pub(super) struct StateFile {
     path: PathBuf,
     /// The file's description in error messages.
     pub name: String,
-    _lock: File,
+    lock: File,
 }
 
 impl StateFile {
@@ -46,9 +47,10 @@ impl StateFile {
             // Create and discard a temporary file, to find out before the audit whether the state can be saved.
             AtomicFile::create_replacement(&path, files::PRIVATE_MODE)
                 .context("the file cannot be written (choose a path in a writable folder)")?;
-            let lock = acquire_lock(&path.with_added_extension("lock"), &name)
-                .await
-                .context("cannot acquire the lock file")?;
+            // Windows cannot lock a file that is open only for appending.
+            let lock = File::options().write(true).create(true).truncate(false).open(path.with_added_extension("lock"));
+            let lock = lock.context(LOCK_ERROR)?;
+            acquire_lock(&lock, &name).await.context(LOCK_ERROR)?;
 
             let state = match File::open(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => None,
@@ -56,9 +58,23 @@ impl StateFile {
                 Ok(file) => Some(state::read(file, extent)?),
             };
             ensure!(state.is_some() || extent == Extent::Full, MISSING_FILE_ERROR);
-            anyhow::Ok((StateFile { path, name: name.clone(), _lock: lock }, state.unwrap_or_default()))
+            anyhow::Ok((StateFile { path, name: name.clone(), lock }, state.unwrap_or_default()))
         };
         lock_and_read.await.with_context(|| name.clone())
+    }
+
+    /// Lets other runs use the file, until [`StateFile::lock_again`].
+    pub fn unlock(&self) -> anyhow::Result<()> {
+        self.lock.unlock().with_context(|| format!("{} cannot be unlocked", self.name))
+    }
+
+    /// Locks the file, and reads what other runs have saved in the meantime.
+    pub async fn lock_again(&self) -> anyhow::Result<State> {
+        let lock_and_read = async {
+            acquire_lock(&self.lock, &self.name).await.context(LOCK_ERROR)?;
+            state::read(File::open(&self.path).context("the file cannot be read again after the check")?, Extent::Full)
+        };
+        lock_and_read.await.with_context(|| self.name.clone())
     }
 
     pub fn save(&self, state: &State) -> anyhow::Result<()> {
@@ -67,15 +83,12 @@ impl StateFile {
     }
 }
 
-/// Waits for an exclusive lock on `path`. Without the lock, an incremental check that finishes after a concurrent full
-/// check would overwrite the full check's findings.
-async fn acquire_lock(path: &Path, name: &str) -> std::io::Result<File> {
-    // Windows cannot lock a file that is open only for appending.
-    let file = File::options().write(true).create(true).truncate(false).open(path)?;
+/// Waits for an exclusive lock. Without it, one run could overwrite the findings of another.
+async fn acquire_lock(file: &File, name: &str) -> std::io::Result<()> {
     let mut has_warned = false;
     loop {
         match file.try_lock() {
-            Ok(()) => return Ok(file),
+            Ok(()) => return Ok(()),
             Err(TryLockError::Error(error)) => return Err(error),
             Err(TryLockError::WouldBlock) if has_warned => tokio::time::sleep(LOCK_RETRY_DELAY).await,
             Err(TryLockError::WouldBlock) => {

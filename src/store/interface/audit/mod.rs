@@ -10,3 +10,5 @@ pub(crate) mod reports;
 pub(crate) mod rows;
 #[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod schema;
+#[expect(missing_docs, reason = "only `internal` exports it")]
+pub(crate) mod sweep;

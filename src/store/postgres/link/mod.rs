@@ -7,6 +7,7 @@ pub(super) mod connection;
 pub(super) mod endpoint;
 pub(super) mod heartbeat;
 pub(super) mod options;
+mod outages;
 pub(super) mod pool;
 pub(super) mod primary;
 mod readers;

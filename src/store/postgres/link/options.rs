@@ -154,6 +154,8 @@ pub(in crate::store) enum ReadMode {
     /// Disables sorting, so that rows are read in index order. Otherwise, a planner with stale statistics would read
     /// and sort all rows to return one page.
     InOrder,
+    /// Finds the rows of a range of keys first, and then reads their pages in the order of the disk.
+    InDiskOrder,
     UnlessLocked,
     /// Applies [`CATALOG_SETTINGS`].
     Catalog,
@@ -165,7 +167,7 @@ pub(in crate::store) enum ReadMode {
 
 impl ReadMode {
     pub fn timeout(self, settings: &PostgresSettings) -> Duration {
-        if matches!(self, ReadMode::Slow | ReadMode::Scan) {
+        if matches!(self, ReadMode::Slow | ReadMode::Scan | ReadMode::InDiskOrder) {
             Duration::from_hours(1)
         } else {
             settings.statement_timeout
@@ -194,6 +196,11 @@ impl ReadMode {
                 format!("{CATALOG_SETTINGS}; SET LOCAL idle_in_transaction_session_timeout = {timeout}")
             }
             ReadMode::Slow => slow(),
+            ReadMode::InDiskOrder => format!(
+                "{}; SET LOCAL enable_bitmapscan = on; SET LOCAL enable_indexscan = off; \
+                 SET LOCAL max_parallel_workers_per_gather = 0",
+                slow()
+            ),
             ReadMode::Scan => format!(
                 "{}; SET LOCAL enable_seqscan = on; SET LOCAL enable_indexscan = off; SET LOCAL enable_sort = off",
                 slow()

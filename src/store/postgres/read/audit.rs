@@ -1,5 +1,7 @@
 //! The queries that audits run, and the decoding of their rows.
 
+use std::sync::Arc;
+
 use sqlx::AssertSqlSafe;
 use sqlx::types::Uuid;
 
@@ -7,9 +9,9 @@ use super::row;
 use crate::ledger::{HandId, PlayerResult, Seq, TableId};
 use crate::record::Micros;
 use crate::store::interface::{
-    AuditedHand, HandColumns, RequestKey, Row, StoreError, StoredRecord, StoredWallet, Total,
+    AuditedHand, HandColumns, Orphan, RequestKey, Row, StoreError, StoredRecord, StoredWallet, Total,
 };
-use crate::store::postgres::link::pool::TypedQuery;
+use crate::store::postgres::link::pool::{Pool, TypedQuery};
 use crate::store::postgres::values::{
     decode_chips, decode_player, decode_record, decode_seat, decode_tip, decode_wallet_key, from_i32, to_i32, uuid,
 };
@@ -98,26 +100,36 @@ pub(crate) fn decode_audited_hands(
 /// The Postgres epoch (the start of the year 2000), in microseconds since 1970.
 const POSTGRES_EPOCH: i64 = 946_684_800_000_000;
 
+pub(crate) const fn decode_binary_time(time: [u8; 8]) -> Micros {
+    Micros(i64::from_be_bytes(time).saturating_add(POSTGRES_EPOCH))
+}
+
+pub(crate) fn decode_result(
+    seat: i16,
+    player: &str,
+    [put_in, won, rake]: [i64; 3],
+) -> Result<PlayerResult, StoreError> {
+    Ok(PlayerResult {
+        player: decode_player(player)?,
+        seat: decode_seat(seat)?,
+        put_in: decode_chips(put_in)?,
+        won: decode_chips(won)?,
+        rake: decode_chips(rake)?,
+    })
+}
+
 impl HandContentRow {
     fn decode_audited_hand(self, hand: Uuid, number: i32) -> Result<AuditedHand, StoreError> {
         let mut records = Vec::with_capacity(self.seqs.as_ref().map_or(0, Vec::len));
         for ((seq, time), (hash, bytes)) in zip_arrays(self.seqs, self.times).zip(zip_arrays(self.hashes, self.bytes)) {
-            let stored_at = Micros(i64::from_be_bytes(time).saturating_add(POSTGRES_EPOCH));
+            let stored_at = decode_binary_time(time);
             records.push(StoredRecord { record: decode_record((seq, hash, bytes))?, stored_at, request: None });
         }
 
         let mut results = Vec::new();
         let amounts = zip_arrays(self.put_in, self.won).zip(self.rake.unwrap_or_default());
         for ((seat, name), ((put_in, won), rake)) in zip_arrays(self.seats, self.players).zip(amounts) {
-            let player = decode_player(&name)?;
-            let seat = decode_seat(seat)?;
-            results.push(PlayerResult {
-                player,
-                seat,
-                put_in: decode_chips(put_in)?,
-                won: decode_chips(won)?,
-                rake: decode_chips(rake)?,
-            });
+            results.push(decode_result(seat, &name, [put_in, won, rake])?);
         }
 
         records.sort_unstable_by_key(|stored| stored.record.seq);
@@ -146,7 +158,7 @@ const ORPHAN_PAGE_SIZE: i64 = 10_000;
 
 /// The checks for hand data whose hand or table is missing. Each tuple holds the kind of row, the kind of parent, and
 /// the query that checks one page of hands.
-pub(crate) const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
+const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
     (
         "records",
         "hand",
@@ -169,7 +181,7 @@ pub(crate) const HAND_ORPHAN_CHECKS: [(&str, &str, &str); 3] = [
 
 /// The checks for orphaned records of tables and wallets. Such records can exist because the database owner can disable
 /// foreign keys. Each query returns at most `$1` IDs.
-pub(crate) const RECORD_ORPHAN_CHECKS: [(&str, &str, &str); 4] = [
+const RECORD_ORPHAN_CHECKS: [(&str, &str, &str); 4] = [
     (
         "records of table",
         "table",
@@ -191,9 +203,41 @@ pub(crate) const RECORD_ORPHAN_CHECKS: [(&str, &str, &str); 4] = [
     ("transfers before record 1 of", "chain", "SELECT DISTINCT player FROM wallet_records WHERE seq < 1 LIMIT $1"),
 ];
 
-/// Builds a query for a page of hand IDs from `first` onwards, each with whether its parent row exists.
-pub(crate) fn orphans_query(sql: &'static str, first: Uuid) -> TypedQuery<(Uuid, bool)> {
-    sqlx::query_as(sql).bind(first).bind(ORPHAN_PAGE_SIZE)
+/// Finds at most about `limit` orphans of each kind. The rows of hands before `first_hand` are skipped, and with `None`
+/// those of all hands.
+pub(crate) async fn find_orphans(
+    pool: &Arc<Pool>,
+    first_hand: Option<Uuid>,
+    limit: u32,
+) -> Result<Vec<Orphan>, StoreError> {
+    let mut strays = Vec::new();
+    for (what, missing, sql) in HAND_ORPHAN_CHECKS {
+        let mut next = first_hand;
+        let mut found = 0;
+        while let Some(first) = next {
+            let page = pool.read(|| sqlx::query_as::<_, (Uuid, bool)>(sql).bind(first).bind(ORPHAN_PAGE_SIZE)).await?;
+            next = page.last().and_then(|(last, _)| next_id(*last));
+
+            for (hand, _) in page.iter().filter(|(_, belongs)| !belongs) {
+                found += 1;
+                strays.push(Orphan { what: format!("{what} of hand {hand}"), missing });
+            }
+            if found >= limit {
+                break;
+            }
+        }
+    }
+
+    for (what, missing, sql) in RECORD_ORPHAN_CHECKS {
+        let names: Vec<(String,)> = pool.run_slow_read(sqlx::query_as(sql).bind(i64::from(limit))).await?;
+        strays.extend(names.into_iter().map(|(name,)| Orphan { what: format!("{what} {name}"), missing }));
+    }
+    Ok(strays)
+}
+
+/// Returns the lowest ID above `id`, if there is one.
+pub(crate) fn next_id(id: Uuid) -> Option<Uuid> {
+    id.as_u128().checked_add(1).map(Uuid::from_u128)
 }
 
 /// A currency, followed by its net deposits, its chips in wallets and its chips at tables.

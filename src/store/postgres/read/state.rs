@@ -43,6 +43,11 @@ pub(crate) fn tables_query(after: Option<TableId>, limit: u32) -> TypedQuery<Tab
     sqlx::query_as(sql).bind(after.map(|table| uuid(table.0))).bind(i64::from(limit))
 }
 
+pub(crate) fn tables_by_id_query(tables: &[TableId]) -> TypedQuery<TableRow> {
+    let ids: Vec<Uuid> = tables.iter().map(|table| uuid(table.0)).collect();
+    sqlx::query_as(concat!(include_str!("sql/table.sql"), "WHERE id = ANY ($1)")).bind(ids)
+}
+
 impl TableRow {
     /// Decodes the table, keyed by its ID. The key is available even if the table cannot be decoded.
     pub fn into_keyed_row(self) -> Row<TableId, StoredTable> {

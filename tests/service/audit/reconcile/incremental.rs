@@ -6,6 +6,7 @@ use razz_dealer::internal::audit::{AuditResult, Baselines, Extent, Report, Scope
 use razz_dealer::internal::ledger::{Seq, Transfer, TransferKind};
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::tlog::Log;
+use support::audits::FINE_SWEEP;
 use support::database::{Cluster, run};
 use support::fleet::Fleet;
 use support::forged_db::{Operation, Step, table_id};
@@ -25,7 +26,9 @@ pub async fn audit_from_baselines(
     earlier: &Baselines,
     extent: Extent,
 ) -> (Report, Option<Baselines>) {
-    let (report, baselines) = check_since(store, &Scope::default(), Some(earlier), extent, None, &mut |_| {}).await;
+    // The tables of these tests are so small that the default pace would not sweep them.
+    let scope = Scope { pace: FINE_SWEEP, ..Scope::default() };
+    let (report, baselines) = check_since(store, &scope, Some(earlier), extent, None, &mut |_| {}).await;
     (report, baselines.expect("a whole audit"))
 }
 

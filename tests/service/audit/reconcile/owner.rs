@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use razz_dealer::internal::audit::{Baselines, Extent, Report, Scope, check};
 use razz_dealer::internal::engine::TableCommand;
@@ -14,6 +15,7 @@ use razz_dealer::internal::tlog::Log;
 use razz_dealer::internal::world::World;
 use sqlx::sqlite::{SqliteConnectOptions, SqliteSynchronous};
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
+use support::audits::{audit_at_paces, sampled_paces};
 use support::database::{Database, url};
 use support::forged_db::{Dialect, ForgedDb, Operation, Step};
 use support::model::{chips, player, seat};
@@ -74,6 +76,8 @@ pub struct DbOwner {
     /// The time at which the history begins.
     pub start: Micros,
     database: Backend,
+    /// The number of audits so far.
+    audits: AtomicUsize,
 }
 
 enum Backend {
@@ -95,7 +99,7 @@ impl DbOwner {
         connection.close().await.expect("closed");
 
         // Begin a minute ago, so that a test can make a row late without moving it into the future.
-        DbOwner { start: Micros(World::system().now() - 60_000_000), database: Backend::File(folder) }
+        DbOwner { start: Micros(World::system().now() - 60_000_000), database: Backend::File(folder), audits: 0.into() }
     }
 
     pub async fn postgres() -> DbOwner {
@@ -104,7 +108,7 @@ impl DbOwner {
         let mut connection = PgConnection::connect(&superuser).await.expect("a connection");
         sqlx::raw_sql("SET session_replication_role = replica").execute(&mut connection).await.expect("no triggers");
         let database = Backend::Server(Box::new(connection), database.store().await, database);
-        DbOwner { start: Micros(World::system().now()), database }
+        DbOwner { start: Micros(World::system().now()), database, audits: 0.into() }
     }
 
     pub const fn dialect(&self) -> Dialect {
@@ -165,6 +169,9 @@ impl DbOwner {
     pub async fn audit(&self, scope: &Scope) -> Report {
         let store = self.open().await;
         let (report, ended) = check(&*store, scope, &mut |_| {}).await;
+        for pace in sampled_paces(self.audits.fetch_add(1, Ordering::Relaxed)) {
+            assert_eq!(check(&*store, &Scope { pace: *pace, ..scope.clone() }, &mut |_| {}).await.0, report);
+        }
         self.close(&*store).await;
         ended.expect("a whole audit");
         report
@@ -172,9 +179,10 @@ impl DbOwner {
 
     pub async fn audit_since(&self, earlier: &Baselines, extent: Extent) -> (Report, Option<Baselines>) {
         let store = self.open().await;
-        let result = super::incremental::audit_from_baselines(&*store, earlier, extent).await;
+        let paces = sampled_paces(self.audits.fetch_add(1, Ordering::Relaxed));
+        let (report, baselines) = audit_at_paces(&*store, &Scope::default(), (earlier, extent), paces).await;
         self.close(&*store).await;
-        result
+        (report, baselines.expect("a whole audit"))
     }
 
     async fn open(&self) -> Arc<dyn Store> {

@@ -172,7 +172,11 @@ async fn reconcile_shows_progress_and_needs_the_coverage_to_pass() {
     let progress = pb::ReconcileResponse { records_checked: 5, records_total: 9, ..pb::ReconcileResponse::default() };
     responses.send(Ok(progress.clone())).await.expect("sent");
     let mut errors = lines_with_timeout(child.stderr.take().expect("piped"));
-    assert!(errors.any(|line| line == "razz-dealer: checked 5 of about 9 records"));
+    assert!(
+        errors.any(
+            |line| line.starts_with("razz-dealer: checked 5 of about 9 records, about ") && line.ends_with(" left")
+        )
+    );
 
     let last = pb::ReconcileResponse { summary: Some(pb::ReconcileSummary::default()), ..progress };
     responses.send(Ok(last)).await.expect("sent");

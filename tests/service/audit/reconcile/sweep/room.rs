@@ -1,7 +1,7 @@
 //! The room that the sweep alters. A real dealer runs it for 40 days, and an auditor then saves a state.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use razz_dealer::internal::audit::{AuditResult, Baselines, Extent, Scope, check_since};
 use razz_dealer::internal::dealer::{Dealer, TableRequest};
@@ -12,6 +12,7 @@ use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::world::World;
 use serde_json::{Value, json};
+use support::audits::{audit_at_paces, sampled_paces};
 use support::faults::{Fault, FaultyStore};
 use support::requests::fresh_id;
 use support::test_dealer::{TestDb, chips, context_with_id, sealing_key};
@@ -43,6 +44,8 @@ const RARE_ROWS: &str = "INSERT INTO webhooks (name, size, root) VALUES ('hook',
                          INSERT INTO platform_lease VALUES (1, NULL, 1)";
 
 pub struct Room {
+    /// The number of audits so far.
+    audits: AtomicUsize,
     /// The unaltered database, to which nobody is connected.
     pub location: Location,
     /// The real time at which the test began. The room's earlier days are relative to it.
@@ -99,6 +102,7 @@ impl Room {
             today: World::system().now(),
             hands: Vec::new(),
             commands: Vec::new(),
+            audits: AtomicUsize::default(),
             early_baselines: Baselines::default(),
             baselines: Baselines::default(),
             scope: Scope {
@@ -135,7 +139,8 @@ impl Room {
     /// Audits as `reconcile --state` does, with a checkpoint and all keys. Returns the reasons why that command would
     /// fail, so the audit has passed if there are none.
     pub async fn audit(&self, store: &dyn Store, earlier: &Baselines, extent: Extent) -> Vec<String> {
-        let (report, result) = check_since(store, &self.scope, Some(earlier), extent, None, &mut |_| {}).await;
+        let paces = sampled_paces(self.audits.fetch_add(1, Ordering::Relaxed));
+        let (report, result) = audit_at_paces(store, &self.scope, (earlier, extent), paces).await;
         let has_lost_reports = extent == Extent::Full && report.coverage.report_leaves.is_none();
 
         let findings = AuditResult::from(report).findings;
