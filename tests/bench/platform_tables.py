@@ -50,7 +50,7 @@ class Table:
         self.address, self.token, self.is_traced, self.lobby = address, token, is_traced, lobby
         self.id = str(uuid4())
         self.players: deque[str] = deque()
-        self.hands = 0
+        self.hands, self.is_open = 0, False
 
     def call(self, method: str, **request: object) -> Message:
         headers = {"Content-Type": "application/json"}
@@ -76,8 +76,9 @@ class Table:
     def play(self, connection: HTTPConnection, hands: int) -> Iterator[bool]:
         """Yields before each action, so that other tables can act in between."""
         self.connection = connection
-        if self.hands == 0:
+        if not self.is_open:
             self.call("TableService/CreateTable", tableId=self.id, settings=SETTINGS)
+            self.is_open = True
 
         for _ in range(hands):
             self.fill_seats()
