@@ -15,7 +15,7 @@ const GROUPS: [(&str, &str, &str); 11] = [
         "Postgres",
         "",
         "migrate owner-database database-pooler database-connections database-writers database-timeout-ms \
-         database-wait-ms",
+         database-wait-ms database-outage-seconds",
     ),
     ("Currencies", "", "cash-currency"),
     ("Webhooks", "", "webhook-url webhook-secret-file webhook-from-now webhook-allow-http webhook-timeout-ms"),
