@@ -247,7 +247,8 @@ async fn audit_repeats_a_comparison_only_if_it_is_unreliable() {
         ("", &rewind_cursor, repeated(LEAVES - 1)),
         (&rewind_log, "", repeated(LEAVES)),
         ("UPDATE tlog_head SET checkpoint = 'trust me'", "", repeated(LEAVES)),
-        ("UPDATE wallets SET balance = balance + 1", "", repeated(LEAVES)),
+        // A finding that is not about the log leaves the first comparison reliable.
+        ("UPDATE wallets SET balance = balance + 1", "", Verdict::compared(LEAVES, &[])),
     ];
 
     for (before, meanwhile, expected) in cases {
