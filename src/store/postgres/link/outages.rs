@@ -64,13 +64,23 @@ impl OutagePolicy {
                 Err(failure) => failure,
             };
 
-            let deadline = *self.deadline.lock().get_or_insert_with(|| Deadline::after(self.limit));
-            if !may_pass(&failure) || deadline.has_passed() {
+            if !may_pass(&failure) || self.deadline().has_passed() {
                 return Err(failure);
             }
             pool.report_failed_read(&failure);
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
+    }
+
+    /// Returns the end of the wait. The first call in an outage tells the user why nothing moves.
+    fn deadline(&self) -> Deadline {
+        *self.deadline.lock().get_or_insert_with(|| {
+            let seconds = self.limit.as_secs();
+            if seconds > 0 {
+                tracing::warn!("the database is unavailable, so this command waits for it, for up to {seconds} s");
+            }
+            Deadline::after(self.limit)
+        })
     }
 
     async fn borrow_checked_connection(&self, pool: &Pool, pings: bool) -> Result<PooledConnection, Failure> {
