@@ -10,6 +10,7 @@ mod balances;
 mod books;
 pub mod count;
 mod currencies;
+mod current_books;
 pub mod facts;
 #[expect(missing_docs, reason = "only `internal` exports it")]
 mod finality;
@@ -27,6 +28,7 @@ mod update;
 pub use balances::BalancesReport;
 pub use books::{Balances, BooksRow, Movements, PeriodBooks};
 pub(crate) use currencies::{Catalogue, RoomCurrency};
+pub use current_books::current_books;
 pub use finality::{Finality, ReadTime};
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;

@@ -9,7 +9,7 @@ use super::reports::{ReportQuery, WithCoverage};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
-use crate::reports::{BalancesReport, PeriodBooks, ReadTime, Snapshot};
+use crate::reports::{BalancesReport, PeriodBooks, ReadTime, Snapshot, current_books};
 use crate::store::CallReads;
 use crate::store::reports::Books;
 
@@ -32,7 +32,7 @@ impl Dealer {
     pub(crate) async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, DealerError> {
         let _books_permit = self.state.permits.acquire_books().await?;
         let _permit = self.state.permits.acquire_report().await?;
-        Ok(self.reports.store().books(currencies).await?)
+        Ok(current_books(self.store(), currencies).await?)
     }
 
     /// Returns the books of the room, or the statement of `player`. With `zone`, they have a row for each day.

@@ -4,6 +4,7 @@ mod audit;
 pub mod books;
 pub mod compare;
 mod conduct;
+mod current_books;
 mod days;
 mod expected;
 mod findings;

@@ -11,8 +11,8 @@ use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::record::Micros;
 use razz_dealer::internal::reports::VERSION;
 use razz_dealer::internal::store::reports::{
-    Batch, Books, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Sums, TableRange, Totals,
-    TotalsQuery,
+    Batch, Books, CountedBooks, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Sums,
+    TableRange, Totals, TotalsQuery,
 };
 use razz_dealer::internal::store::tournaments::{ClockKey, StoredClock};
 use razz_dealer::internal::store::webhooks::{LeaseHolder, StoredWebhook, TimeCorrection, WebhookStore};
@@ -51,6 +51,7 @@ fixed_answers!(ReportStore {
     read_selection_slice(&Selection, i64) -> Slice;
     seat_taken_records(&Selection, &[&str]) -> Vec<Vec<u8>>;
     uncollected_rake(&Currency) -> Vec<(TableId, i64)>;
+    counted_books(&Currencies, u32) -> CountedBooks = CountedBooks::default();
     read_totals(&TotalsQuery) -> Totals = Totals::default();
     + {
         async fn books(&self, _: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {

@@ -192,6 +192,22 @@ impl Books {
     }
 }
 
+/// The current books, with only those deposits and withdrawals that the reports have counted. All fields come from one
+/// snapshot of the database.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct CountedBooks {
+    /// The books by the name of their currency.
+    pub books: BTreeMap<String, Books>,
+    /// The format version of the stored reports.
+    pub version: i64,
+    /// The number of counted log entries whose records could not be read.
+    pub unreadable: u64,
+    /// The number of leaves that the reports have not counted yet, including queued ones.
+    pub later_leaves: u64,
+    /// Those of these leaves that belong to a wallet.
+    pub later_wallet_leaves: Vec<Vec<u8>>,
+}
+
 /// Reads and updates a database's reports.
 #[async_trait]
 pub trait ReportStore: Send + Sync {
@@ -268,6 +284,10 @@ pub trait ReportStore: Send + Sync {
     /// Computes the books directly from the wallets and tables, in one scan. The keys are the names of the currencies
     /// that have a wallet, a payment or a table.
     async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError>;
+
+    /// Like [`ReportStore::books`], but reads the reports' totals instead of all payments. If `later_leaves` reaches
+    /// `limit`, some leaves may be missing.
+    async fn counted_books(&self, currencies: &Currencies, limit: u32) -> Result<CountedBooks, StoreError>;
 
     /// Reads stored totals.
     async fn read_totals(&self, query: &TotalsQuery) -> Result<Totals, StoreError>;

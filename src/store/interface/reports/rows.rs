@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::{
-    Books, Cursor, Figure, HandRow, OpeningRow, SeatChange, SeatRow, Span, Stamp, Subtotal, Sum, Sums, TotalKey,
-    Totals, damaged_row_error, saturating_i64,
+    Books, CountedBooks, Cursor, Figure, HandRow, OpeningRow, SeatChange, SeatRow, Span, Stamp, Subtotal, Sum, Sums,
+    TotalKey, Totals, damaged_row_error, saturating_i64,
 };
 use crate::engine::{Currency, Micros};
 use crate::evidence::{Head, TreeHash};
@@ -104,6 +104,22 @@ pub fn decode_books(rows: Vec<(String, String, i64, i64)>) -> BTreeMap<String, B
         *figure = combine_split_sum(high, low);
     }
     by_currency
+}
+
+type CountedBooksColumns = (String, String, i64, i64, Option<Vec<u8>>);
+
+/// Decodes the rows of `counted_books.sql`.
+pub fn decode_counted_books(rows: Vec<CountedBooksColumns>) -> CountedBooks {
+    let (mut counted, mut figures) = (CountedBooks::default(), Vec::new());
+    for (currency, name, first, second, leaf) in rows {
+        match name.as_str() {
+            "cursor" => (counted.version, counted.unreadable) = (first, second.unsigned_abs()),
+            "later" => counted.later_leaves = first.unsigned_abs(),
+            "leaf" => counted.later_wallet_leaves.extend(leaf),
+            _ => figures.push((currency, name, first, second)),
+        }
+    }
+    CountedBooks { books: decode_books(figures), ..counted }
 }
 
 pub fn decode_openings(rows: Vec<(i64, Vec<u8>, i64)>) -> Result<Vec<OpeningRow>, StoreError> {

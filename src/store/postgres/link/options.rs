@@ -163,11 +163,13 @@ pub(in crate::store) enum ReadMode {
     /// A slow read that sums most of a table. It reads the table sequentially and groups by hashing. Otherwise, the
     /// planner would follow an index through all rows, or sort them on disk.
     Scan,
+    /// Like `Scan`, for a statement that also finds a few rows of a large table by an index.
+    ScanWithLookups,
 }
 
 impl ReadMode {
     pub fn timeout(self, settings: &PostgresSettings) -> Duration {
-        if matches!(self, ReadMode::Slow | ReadMode::Scan | ReadMode::InDiskOrder) {
+        if matches!(self, ReadMode::Slow | ReadMode::Scan | ReadMode::ScanWithLookups | ReadMode::InDiskOrder) {
             Duration::from_hours(1)
         } else {
             settings.statement_timeout
@@ -205,6 +207,9 @@ impl ReadMode {
                 "{}; SET LOCAL enable_seqscan = on; SET LOCAL enable_indexscan = off; SET LOCAL enable_sort = off",
                 slow()
             ),
+            ReadMode::ScanWithLookups => {
+                format!("{}; SET LOCAL enable_seqscan = on; SET LOCAL enable_sort = off", slow())
+            }
         };
         let check = if checks_client && settings.pooler { disconnect_check_sql(settings) } else { String::new() };
         Some(format!("{}; {mode_settings}; {check}", begin_sql(settings)))

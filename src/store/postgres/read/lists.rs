@@ -110,7 +110,7 @@ impl TransferRow {
     }
 
     fn decode_transfer(&self) -> Result<Transfer, StoreError> {
-        // The current books sum the columns themselves, so only one set of values may decode to each transfer.
+        // `books.sql` sums the columns themselves, so only one set of values may decode to each transfer.
         let invalid = |what: &str| Err(StoreError::Corrupt(format!("transfer {} has {what}", self.seq)));
         let gains = self.amount > 0;
         let kind = match (self.table_id, self.table_seq, self.seat) {

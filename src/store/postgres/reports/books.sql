@@ -6,14 +6,7 @@ FROM (
         abs(amount) AS chips
     FROM wallet_records WHERE table_id IS NULL AND purpose IS NULL
     UNION ALL
-    SELECT split_part(player, ' ', 2),
-        CASE split_part(player, ' ', 1) WHEN 'house' THEN 'house' WHEN E'prize\x7fpool' THEN 'pool' ELSE 'wallets' END,
-        balance
-    FROM wallets
-    UNION ALL
-    SELECT currency, 'seats', s1 + s2 + s3 + s4 + s5 + s6 + s7 + s8 FROM tables
-    UNION ALL
-    SELECT currency, 'rake', rake FROM tables
+    {holdings}
 ) AS amounts
 WHERE $1 IS NULL OR currency = $1
 GROUP BY currency, name

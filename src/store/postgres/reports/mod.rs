@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
-use sqlx::query_as;
 use sqlx::types::Uuid;
+use sqlx::{AssertSqlSafe, query_as};
 
 use super::PostgresStore;
 use super::error::Refusal;
@@ -19,9 +19,11 @@ use crate::ledger::TableId;
 use crate::store::interface::StoreError;
 use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{
-    Batch, Books, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange,
-    Totals, TotalsQuery, rows, saturating_i64,
+    Batch, Books, CountedBooks, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp,
+    Sums, TableRange, Totals, TotalsQuery, rows, saturating_i64,
 };
+
+const HOLDINGS: &str = include_str!("holdings.sql");
 
 #[async_trait]
 impl ReportStore for PostgresStore {
@@ -201,8 +203,15 @@ impl ReportStore for PostgresStore {
     }
 
     async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
-        let query = query_as(include_str!("books.sql")).bind(currencies.single_currency().map(Currency::to_string));
+        let sql = format!(include_str!("books.sql"), holdings = HOLDINGS);
+        let query = query_as(AssertSqlSafe(sql)).bind(currencies.single_currency().map(Currency::to_string));
         Ok(rows::decode_books(self.shares.reports.scan_table(query).await?))
+    }
+
+    async fn counted_books(&self, currencies: &Currencies, limit: u32) -> Result<CountedBooks, StoreError> {
+        let sql = format!(include_str!("counted_books.sql"), holdings = HOLDINGS);
+        let query = query_as(AssertSqlSafe(sql)).bind(currencies.single_currency().map(Currency::to_string));
+        Ok(rows::decode_counted_books(self.shares.reports.scan_with_lookups(query.bind(i64::from(limit))).await?))
     }
 }
 

@@ -17,16 +17,7 @@ FROM payments GROUP BY currency
 UNION ALL
 SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint)
 FROM (
-    SELECT substr(player, instr(player || ' ', ' ') + 1) AS currency,
-        CASE substr(player, 1, instr(player || ' ', ' ') - 1)
-            WHEN 'house' THEN 'house' WHEN 'prize' || char(127) || 'pool' THEN 'pool' ELSE 'wallets'
-        END AS name,
-        balance AS chips
-    FROM wallets
-    UNION ALL
-    SELECT currency, 'seats', chips1 + chips2 + chips3 + chips4 + chips5 + chips6 + chips7 + chips8 FROM tables
-    UNION ALL
-    SELECT currency, 'rake', rake FROM tables
+    {holdings}
 ) AS amounts
 WHERE $1 IS NULL OR currency = $1
 GROUP BY currency, name

@@ -18,10 +18,11 @@ use crate::ledger::TableId;
 use crate::store::interface::StoreError;
 use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{
-    Batch, Books, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp, Sums, TableRange,
-    Totals, TotalsQuery, rows, saturating_i64,
+    Batch, Books, CountedBooks, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp,
+    Sums, TableRange, Totals, TotalsQuery, rows, saturating_i64,
 };
 
+const HOLDINGS: &str = include_str!("holdings.sql");
 const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
                          SELECT value->>0, value->>1, unhex(value->>2), value->>3, \
                              value->>4, unhex(value->>5), value->>6, unhex(value->>7) FROM json_each(?)";
@@ -184,9 +185,15 @@ impl ReportStore for SqliteStore {
     }
 
     async fn books(&self, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
-        let sql = format!(include_str!("books.sql"), purpose = self.purpose_sql().await?);
+        let sql = format!(include_str!("books.sql"), holdings = HOLDINGS, purpose = self.purpose_sql().await?);
         let query = query_as(AssertSqlSafe(sql)).bind(currencies.single_currency().map(Currency::as_str));
         Ok(rows::decode_books(self.run_slow_read(query).await?))
+    }
+
+    async fn counted_books(&self, currencies: &Currencies, limit: u32) -> Result<CountedBooks, StoreError> {
+        let sql = format!(include_str!("counted_books.sql"), holdings = HOLDINGS);
+        let query = query_as(AssertSqlSafe(sql)).bind(currencies.single_currency().map(Currency::as_str));
+        Ok(rows::decode_counted_books(self.run_slow_read(query.bind(limit)).await?))
     }
 }
 

@@ -1,0 +1,28 @@
+-- Like books.sql, but takes the deposits and withdrawals from the reports' totals. More rows describe what those lack:
+-- the cursor, the number of later leaves, and those of them that belong to a wallet. At most $2 leaves are read.
+WITH RECURSIVE currencies (currency) AS (
+    SELECT coalesce($1, '')
+    UNION ALL
+    SELECT (SELECT min(currency) FROM report_totals WHERE currency > currencies.currency)
+    FROM currencies WHERE $1 IS NULL AND currency IS NOT NULL
+), later AS (
+    SELECT leaf FROM tlog_leaves WHERE n >= (SELECT size FROM report_cursor) ORDER BY n LIMIT $2
+)
+SELECT currency, name, CAST(sum(chips / 1000000000) AS bigint), CAST(sum(chips % 1000000000) AS bigint), NULL
+FROM (
+    {holdings}
+) AS amounts
+WHERE $1 IS NULL OR currency = $1
+GROUP BY currency, name
+UNION ALL
+SELECT currency, iif(figure = 1, 'deposits', 'withdrawals'), sum(iif(figure = 1, billions, -billions)),
+    sum(iif(figure = 1, units, -units)), NULL
+FROM currencies CROSS JOIN report_totals USING (currency)
+WHERE player IN ('', 'house') AND span = 3 AND start = 0 AND figure IN (1, 2)
+GROUP BY currency, figure
+UNION ALL
+SELECT '', 'cursor', version, unreadable, NULL FROM report_cursor
+UNION ALL
+SELECT '', 'later', count(*), 0, NULL FROM later
+UNION ALL
+SELECT '', 'leaf', 0, 0, leaf FROM later WHERE substr(leaf, 1, 1) = CAST('W' AS BLOB)
