@@ -100,7 +100,9 @@ fn transfers_query(
     let after_cursor = format_args!("($4 IS NULL OR {time_bound} AND {row_follows})");
 
     let order = format!("ORDER BY stored_at {direction}, player {direction}, seq {direction} LIMIT $7");
-    let page_where = |condition: &str| {
+    // The index of a wallet has only the order of time, so its page includes all rows with the time of the last one.
+    let wallet_order = format!("ORDER BY stored_at {direction} FETCH FIRST ($7) ROWS WITH TIES");
+    let page_where = |condition: &str, order: &str| {
         format!(
             "SELECT player, seq, hash, bytes, stored_at, actor, request_id, amount, table_id, table_seq, seat, purpose \
              FROM wallet_records WHERE {condition} AND {in_period} AND {after_cursor} {order}"
@@ -110,9 +112,9 @@ fn transfers_query(
         // Read a page from each of the player's wallets, and merge the pages.
         Source::Owner(_) => format!(
             "(SELECT player AS key FROM wallets WHERE {is_listed}) AS owned CROSS JOIN LATERAL ({})",
-            page_where("player = key")
+            page_where("player = key", &wallet_order)
         ),
-        Source::Payments(_) => format!("({})", page_where(&is_listed)),
+        Source::Payments(_) => format!("({})", page_where(&is_listed, &order)),
     };
     // `at` is `stored_at` in microseconds, clamped so that even a damaged value fits a `bigint`.
     let sql = format!(
@@ -155,7 +157,7 @@ impl WalletLists for PostgresStore {
         let first_key = WalletKey::in_default_currency(&query.owner);
         let source = Source::Owner(&first_key);
         let page = || transfers_query(source, [query.from, query.until], query.oldest_first, after, limit);
-        self.shares.lists.read(page).await?.into_iter().map(TransferRow::decode).collect()
+        self.shares.lists.read_in_index_order(page).await?.into_iter().map(TransferRow::decode).collect()
     }
 
     async fn payments(

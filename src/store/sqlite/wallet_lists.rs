@@ -7,7 +7,7 @@ use sqlx::sqlite::SqliteArguments;
 use sqlx::{AssertSqlSafe, Sqlite, query_as};
 
 use super::SqliteStore;
-use crate::engine::{Currency, Micros};
+use crate::engine::{Currencies, Currency, Micros};
 use crate::ledger::WalletKey;
 use crate::store::interface::{
     PaymentQuery, PlayerTransferQuery, StoreError, StoredTransfer, StoredWallet, TransferCursor, WalletFilter,
@@ -71,7 +71,10 @@ impl WalletLists for SqliteStore {
         limit: u32,
     ) -> Result<Vec<StoredTransfer>, StoreError> {
         let (in_page, order) = page_clauses(query.oldest_first);
-        let in_currency = "(?1 IS NULL OR substr(player, instr(player || ' ', ' ') + 1) = ?1)";
+        let in_currency = match query.currencies {
+            Currencies::All => "?1 IS NULL",
+            Currencies::One(_) => "substr(player, instr(player || ' ', ' ') + 1) = ?1",
+        };
         let purpose = self.purpose_sql().await?;
         let internal = if query.includes_house { requested_side_sql(purpose) } else { "false".to_owned() };
         let is_payment = format!("seat IS NULL AND ({purpose} IS NULL OR {internal})");

@@ -1,18 +1,15 @@
-//! Builds the index of migration 23 without blocking payments. That is not possible inside a migration's transaction.
+//! Builds the indexes of migrations 23 and 28 without blocking payments. That is not possible inside a migration's
+//! transaction.
 
-use sqlx::{PgConnection, raw_sql};
+use sqlx::{AssertSqlSafe, PgConnection, raw_sql};
 
 use crate::store::postgres::link::waits::warn_if_slow;
 
-/// Returns a row if the index is complete, or if another `migrate` is building it.
-const FIND: &str = "\
-    SELECT 1 FROM pg_index WHERE indexrelid = to_regclass('public.razz_payment_times') \
-    AND (indisvalid OR indexrelid IN ( \
-        SELECT index_relid FROM pg_stat_progress_create_index WHERE datname = current_database() \
-    ))";
-const DROP: &str = "DROP INDEX CONCURRENTLY IF EXISTS public.razz_payment_times";
-const CREATE: &str = "CREATE INDEX CONCURRENTLY razz_payment_times \
-                      ON public.wallet_records (stored_at, player, seq) WHERE seat IS NULL";
+/// The name and the key of each index.
+const INDEXES: [(&str, &str); 2] = [
+    ("razz_payment_times", "stored_at, player, seq"),
+    ("razz_payment_currencies", "split_part(player, ' ', 2), stored_at, player, seq"),
+];
 
 /// A failure is only a warning, because everything works without the index.
 pub(super) async fn build_if_missing(conn: &mut PgConnection) {
@@ -28,10 +25,22 @@ pub(super) async fn build_if_missing(conn: &mut PgConnection) {
 }
 
 async fn try_build(conn: &mut PgConnection) -> Result<(), sqlx::Error> {
-    if raw_sql(FIND).fetch_all(&mut *conn).await?.is_empty() {
-        // An interrupted build leaves an invalid index behind.
-        raw_sql(DROP).execute(&mut *conn).await?;
-        raw_sql(CREATE).execute(&mut *conn).await?;
+    for (name, key) in INDEXES {
+        // This returns a row if the index is complete, or if another `migrate` is building it.
+        let find = format!(
+            "SELECT 1 FROM pg_index WHERE indexrelid = to_regclass('public.{name}') \
+             AND (indisvalid OR indexrelid IN ( \
+                 SELECT index_relid FROM pg_stat_progress_create_index WHERE datname = current_database() \
+             ))"
+        );
+        if raw_sql(AssertSqlSafe(find)).fetch_all(&mut *conn).await?.is_empty() {
+            // An interrupted build leaves an invalid index behind.
+            let drop = format!("DROP INDEX CONCURRENTLY IF EXISTS public.{name}");
+            raw_sql(AssertSqlSafe(drop)).execute(&mut *conn).await?;
+            let create =
+                format!("CREATE INDEX CONCURRENTLY {name} ON public.wallet_records ({key}) WHERE seat IS NULL");
+            raw_sql(AssertSqlSafe(create)).execute(&mut *conn).await?;
+        }
     }
     Ok(())
 }

@@ -63,6 +63,7 @@ const EXPECTED: &[(&str, &[&str])] = &[
             "((seat >= 0) AND (seat <= 8))",
             "player, actor, request_id WHERE (table_id IS NULL)",
             "player, table_id, seq WHERE (table_id IS NOT NULL)",
+            "split_part(player, ' '::text, 2), stored_at, player, seq WHERE (seat IS NULL)",
             "stored_at, player, seq WHERE (seat IS NULL)",
             "table_id, stored_at WHERE (table_id IS NOT NULL)",
         ],

@@ -3,7 +3,7 @@
 
 use razz_dealer::internal::engine::{Currencies, Currency, Micros};
 use razz_dealer::internal::ledger::HandId;
-use razz_dealer::internal::store::{HandQuery, LobbyFilter, Store, WalletFilter};
+use razz_dealer::internal::store::{HandQuery, LobbyFilter, PaymentQuery, PlayerTransferQuery, Store, WalletFilter};
 use razz_dealer::internal::world::World;
 use support::database::run;
 use support::model::player;
@@ -25,6 +25,8 @@ enum PageQuery {
     Export(HandQuery),
     Tables(LobbyFilter),
     Wallets(&'static str),
+    Payments(&'static str),
+    PlayerTransfers { oldest_first: bool },
 }
 
 /// Generates `count` hands, of which one uses the default currency. The first quarter use a currency that is no longer
@@ -43,6 +45,27 @@ fn generate_hands(count: u32) -> Vec<SyntheticHand> {
         SyntheticHand { id, ended: u64::from(number) + 1, table, currency, players }
     };
     (0..count).map(build_hand).collect()
+}
+
+/// Inserts `count` deposits. Fay has most of them, but as in a room with tournaments, most wallets have only one.
+async fn insert_payments(db: &TestDb, count: u32) {
+    let (hash, time) = match db {
+        TestDb::Sqlite(_) => ("zeroblob(32)", "n"),
+        TestDb::Postgres(_) => ("sha256('')", "to_timestamp(n)"),
+    };
+    let wallet = format!(
+        "CASE WHEN n <= 25 THEN 'fay' WHEN n % {} = 0 THEN 'fay rare' WHEN n % 3 = 0 THEN 'fay play' \
+         ELSE 'guest-' || n || ' cup-0' END",
+        count / 30
+    );
+    db.tamper(&format!(
+        "WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {count}) \
+         INSERT INTO wallet_records (player, seq, actor, request_id, amount, hash, bytes, stored_at) \
+         SELECT {wallet}, n, '', 'r' || n, 1, {hash}, {hash}, {time} FROM numbers; \
+         INSERT INTO wallets (player, seq, hash, balance) \
+         SELECT DISTINCT player, 1, {hash}, 0 FROM wallet_records WHERE player LIKE 'fay%'"
+    ))
+    .await;
 }
 
 fn page_queries(hands: &[SyntheticHand]) -> Vec<PageQuery> {
@@ -67,6 +90,8 @@ fn page_queries(hands: &[SyntheticHand]) -> Vec<PageQuery> {
         .chain([PageQuery::Tables(ann_tables)])
         .chain(lobbies.map(lobby))
         .chain(["", "old", "cup-1"].map(PageQuery::Wallets))
+        .chain(["", "play", "rare"].map(PageQuery::Payments))
+        .chain([false, true].map(|oldest_first| PageQuery::PlayerTransfers { oldest_first }))
         .collect()
 }
 
@@ -85,6 +110,19 @@ async fn read_page(store: &dyn Store, page: &PageQuery, hands: &[SyntheticHand])
         PageQuery::Wallets(currency) => {
             let filter = WalletFilter::Currency(Currency::new(currency).unwrap_or_default());
             store.parts().wallet_lists.list_wallets(&filter, None, PAGE_SIZE).await.expect("wallets");
+        }
+        PageQuery::Payments(currency) => {
+            let currencies = one_currency(currency);
+            let query = PaymentQuery { currencies, from: None, until: None, oldest_first: false, includes_house: true };
+            let found = store.parts().wallet_lists.payments(&query, None, PAGE_SIZE).await.expect("payments");
+            assert_eq!(found.len(), PAGE_SIZE as usize, "{page:?}");
+        }
+        &PageQuery::PlayerTransfers { oldest_first } => {
+            let query = PlayerTransferQuery { owner: player("fay"), from: None, until: None, oldest_first };
+            let found = store.parts().wallet_lists.player_transfers(&query, None, PAGE_SIZE).await.expect("transfers");
+            let is_in_order =
+                found.is_sorted_by(|one, next| (one.stored.stored_at < next.stored.stored_at) == oldest_first);
+            assert!(is_in_order && found.len() == PAGE_SIZE as usize, "{page:?}");
         }
     }
 }
@@ -115,6 +153,7 @@ async fn paged_queries_read_few_rows_on_postgres() {
         let db = TestDb::postgres().await;
         let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
+        insert_payments(&db, size / 2).await;
 
         check_page_costs(&db, &hands, MAX_ROWS).await;
 
@@ -134,6 +173,7 @@ async fn paged_queries_read_little_of_the_sqlite_file() {
         let db = TestDb::sqlite();
         let hands = generate_hands(size);
         insert_hands(&db, &hands, size / 10).await;
+        insert_payments(&db, size / 2).await;
 
         check_page_costs(&db, &hands, MAX_FILE_PAGES).await;
     }

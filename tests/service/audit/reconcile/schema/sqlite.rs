@@ -33,6 +33,7 @@ const ALTERATIONS: &[Case] = &[
             "the table tournament_clocks has another definition",
             "the table wallet_records has another definition",
             "the index \"active_or_stopped_clocks\"",
+            "the index \"payments_by_currency\"",
             "the index \"payments_by_time\"",
         ],
     ),
