@@ -2,9 +2,11 @@
 //! service's log. Anywhere else it is left out, because cron mails all output.
 
 use std::fmt::Write;
+use std::sync::Arc;
 use std::time::Duration;
 
 use indicatif::{HumanDuration, ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 use crate::cli::output::warn;
@@ -18,6 +20,8 @@ const MAX_INTERVAL: Duration = Duration::from_mins(1);
 #[derive(Clone)]
 pub(super) struct ProgressMeter {
     bar: ProgressBar,
+    /// The time left, as estimated at the last progress. The bar's own estimate grows without limit during a pause.
+    left: Arc<Mutex<Duration>>,
     /// What is done to the items, such as "checked".
     verb: &'static str,
     /// What follows the number of items that are done, with `{len}` for the total.
@@ -33,16 +37,20 @@ impl ProgressMeter {
     pub fn with_words(verb: &'static str, total: &'static str) -> ProgressMeter {
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
         let style = ProgressStyle::with_template(&format!("{{bar:40}} {{pos}} {total}, {{elapsed}}{{left}}"));
-        let write_time_left = |state: &ProgressState, line: &mut dyn Write| {
-            _ = line.write_str(&describe_time_left(state.pos(), state.len().unwrap_or(0), state.eta()));
+        let left = Arc::<Mutex<Duration>>::default();
+        let shown = Arc::clone(&left);
+        let write_time_left = move |state: &ProgressState, line: &mut dyn Write| {
+            _ = line.write_str(&describe_time_left(state.pos(), state.len().unwrap_or(0), *shown.lock()));
         };
         let style = style.unwrap_or_else(|_| ProgressStyle::default_bar()).with_key("left", write_time_left);
-        ProgressMeter { bar: bar.with_style(style), verb, total }
+        ProgressMeter { bar: bar.with_style(style), left, verb, total }
     }
 
     pub fn set_progress(&self, done: u64, total: u64) {
         self.bar.set_length(total);
         self.bar.set_position(done);
+        let left = self.bar.eta();
+        *self.left.lock() = left;
     }
 
     /// Prints a warning above the bar.
@@ -67,7 +75,8 @@ impl ProgressMeter {
             if self.bar.is_hidden() && is_stderr_a_service_log() {
                 let (done, length) = (self.bar.position(), self.bar.length().unwrap_or(0));
                 let total = self.total.replace("{len}", &length.to_string());
-                warn(&format!("{} {done} {total}{}", self.verb, describe_time_left(done, length, self.bar.eta())));
+                let left = describe_time_left(done, length, *self.left.lock());
+                warn(&format!("{} {done} {total}{left}", self.verb));
                 interval = MAX_INTERVAL.min(2 * interval);
             } else {
                 self.bar.tick();

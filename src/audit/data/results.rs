@@ -31,11 +31,14 @@ impl Progress {
     }
 
     /// Estimates the total number of records, assuming that unchecked streams have the same average length as checked
-    /// ones.
+    /// ones. The first few streams say little about a large room, so a sample of typical hands counts as checked too.
     pub fn records_total(&self) -> u64 {
+        const RECORDS_PER_HAND: u64 = 19;
+        let sample = (self.streams / 100).min(100);
         let checked = self.tables + self.hands + self.wallets;
         let left = u128::from(self.streams.saturating_sub(checked));
-        let delta = left * u128::from(self.records.max(1)) / u128::from(checked.max(1));
+        let delta = left * u128::from((self.records + sample * RECORDS_PER_HAND).max(1))
+            / u128::from((checked + sample).max(1));
         self.records.saturating_add(u64::try_from(delta).unwrap_or(u64::MAX))
     }
 }
@@ -220,5 +223,19 @@ impl From<Report> for AuditResult {
     fn from(Report { mut records, log, .. }: Report) -> AuditResult {
         records.findings.extend(log.into_iter().map(|LogFinding { at, what, .. }| Finding::Record { at, what }));
         records
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn total_is_plausible_from_the_start_and_exact_at_the_end() {
+        let start = Progress { streams: 4_000, ..Progress::default() };
+        let after_one_table = Progress { records: 1, tables: 1, ..start };
+
+        assert!([start, after_one_table].iter().all(|it| (70_000..80_000).contains(&it.records_total())));
+        assert_eq!(Progress { records: 9_000, hands: 3_999, ..after_one_table }.records_total(), 9_000);
     }
 }

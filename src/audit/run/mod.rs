@@ -132,6 +132,9 @@ async fn audit_database(
 
     // This comes first, because a missing partition causes other findings that look like fraud.
     let has_all_partitions = report_missing_partitions(inputs, &mut results.findings).await?;
+    if !has_all_partitions {
+        shared.answers.skip_hands();
+    }
 
     // An altered schema can hide a row from a sweep that another query would find.
     let is_schema_intact = results.findings.is_empty();

@@ -24,8 +24,6 @@ use crate::telemetry::write_to_stderr;
 pub(in crate::cli) enum Mode {
     /// Read-only access, which works while a dealer is running.
     Read,
-    /// Like `Read`. Once a Postgres database is open, its reads wait this long if the server is down.
-    LongRead(Duration),
     /// Write access, which is refused while a dealer is running.
     Write,
     /// Read-only access while a dealer is running, and write access otherwise. [`Store::is_shared`] returns true if the
@@ -48,16 +46,28 @@ pub(in crate::cli) async fn open(
         DatabaseUrl::Postgres(url) => {
             let settings = postgres_settings(url, config);
             let store = match mode {
-                Mode::Read | Mode::LongRead(_) => Box::pin(PostgresStore::open_reader(settings)).await,
+                Mode::Read => Box::pin(PostgresStore::open_reader(settings)).await,
                 _ => Box::pin(PostgresStore::open(settings)).await,
             };
-            let store = store.with_context(context)?;
-            if let Mode::LongRead(limit) = mode {
-                Box::pin(store.wait_through_outages(limit)).await;
-            }
-            Arc::new(store)
+            Arc::new(store.with_context(context)?)
         }
     })
+}
+
+/// Opens a database for reading. If a Postgres server goes down later, the reads call `announce`, and wait for up to
+/// `limit`.
+pub(in crate::cli) async fn open_for_long_read(
+    url: &DatabaseUrl,
+    config: &PostgresConfig,
+    limit: Duration,
+    announce: impl Fn() + Send + Sync + 'static,
+) -> anyhow::Result<Arc<dyn Store>> {
+    let DatabaseUrl::Postgres(server) = url else { return open(url, config, Mode::Read).await };
+    warn_about_url(url);
+    let store = Box::pin(PostgresStore::open_reader(postgres_settings(server, config))).await;
+    let store = store.with_context(|| format!("database {url}"))?;
+    Box::pin(store.wait_through_outages(limit, announce)).await;
+    Ok(Arc::new(store))
 }
 
 async fn open_sqlite(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
@@ -65,7 +75,7 @@ async fn open_sqlite(path: &Path, mode: Mode) -> anyhow::Result<SqliteStore> {
         check_readable(path)?;
     }
     Ok(match mode {
-        Mode::Read | Mode::LongRead(_) => SqliteStore::open_reader(path).await?,
+        Mode::Read => SqliteStore::open_reader(path).await?,
         Mode::Write => SqliteStore::open_existing(path).await?,
         Mode::WriteIfUnlocked => match SqliteStore::open_existing(path).await {
             Err(StoreError::Held) => SqliteStore::open_reader(path).await?,

@@ -137,8 +137,12 @@ impl PostgresStore {
     }
 
     /// Makes reads wait this long for a server that is down, and then go on unless it may have lost commits.
-    pub(crate) async fn wait_through_outages(&self, limit: std::time::Duration) {
-        self.pool.wait_through_outages(limit).await;
+    pub(crate) async fn wait_through_outages(
+        &self,
+        limit: std::time::Duration,
+        announce: impl Fn() + Send + Sync + 'static,
+    ) {
+        self.pool.wait_through_outages(limit, Box::new(announce)).await;
     }
 
     async fn connect(settings: PostgresSettings, altered: AlteredSchema) -> Result<PostgresStore, StoreError> {

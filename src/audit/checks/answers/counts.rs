@@ -76,6 +76,11 @@ impl Counts {
         *self.replayed.entry(call).or_default().entry((what, currency.to_owned())).or_default() += amount;
     }
 
+    /// Leaves the number of hands out of the comparison.
+    pub fn skip_hands(&mut self) {
+        self.before.remove(&Call::ListHands);
+    }
+
     pub async fn describe_differences(mut self, store: &dyn Store) -> Result<Vec<String>, StoreError> {
         let mut differences = Vec::new();
         for (call, before) in self.before {

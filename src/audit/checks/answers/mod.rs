@@ -54,6 +54,13 @@ impl DealerAnswers {
         }
     }
 
+    /// Call this if a month is missing. That has its own finding, and `ListHands` rightly fails until it is back.
+    pub fn skip_hands(&self) {
+        if let Some((counts, _)) = &mut *self.0.lock() {
+            counts.skip_hands();
+        }
+    }
+
     /// Reports the answers that differ from the replay.
     pub async fn compare_answers(
         &self,

@@ -9,6 +9,7 @@ mod state_file;
 mod unfinished;
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -86,7 +87,8 @@ pub(in crate::cli) struct ReconcileArgs {
     #[command(flatten)]
     postgres: PostgresConfig,
     /// If Postgres goes down during the check, wait this long for it, and then go on.
-    #[arg(long, env = "RAZZ_DATABASE_OUTAGE_SECONDS", default_value = "1800", value_name = "S")]
+    #[arg(long, env = "RAZZ_DATABASE_OUTAGE_SECONDS", default_value = "1800", value_name = "S",
+          value_parser = parse_seconds)]
     database_outage_seconds: u32,
     /// Check only this table and its hands.
     #[arg(long, value_name = "TABLE_ID", value_parser = parse_table)]
@@ -243,8 +245,8 @@ async fn check_database(
         pace: Pace::on_all_cores(args.postgres.database_connections),
     };
 
-    let mode = database::Mode::LongRead(Duration::from_secs(args.database_outage_seconds.into()));
-    let store = match database::open(&url, &args.postgres, mode).await {
+    let meter = ProgressMeter::new();
+    let store = match open_database(&url, args, meter.clone()).await {
         Err(error) if matches!(error.downcast_ref(), Some(StoreError::Held)) => {
             return Err(error.context(
                 "cannot open the database to check it. If a running service has locked the database, use --connect \
@@ -260,7 +262,8 @@ async fn check_database(
         if let Some(file) = &books_file {
             books = Some(file.begin(&*store).await?);
         }
-        check_store(&*store, args, &url, &scope, saved, books.as_ref().map(|(books, _)| books), &mut outcome).await
+        let books = books.as_ref().map(|(books, _)| books);
+        check_store(Source { store: &*store, url: &url, meter: &meter }, args, &scope, saved, books, &mut outcome).await
     };
     let result = Box::pin(check).await;
     if result.is_err() {
@@ -299,18 +302,41 @@ async fn check_database(
     Ok(outcome.serious_warnings.report(code))
 }
 
+fn parse_seconds(text: &str) -> Result<u32, &'static str> {
+    text.parse().map_err(|_| "expected a whole number of seconds, such as 1800 for half an hour")
+}
+
+async fn open_database(
+    url: &DatabaseUrl,
+    args: &ReconcileArgs,
+    meter: ProgressMeter,
+) -> anyhow::Result<Arc<dyn Store>> {
+    let seconds = args.database_outage_seconds;
+    let notice = format!(
+        "the database is unavailable, so the check waits for it for up to {seconds} seconds. \
+         --database-outage-seconds changes that time"
+    );
+    let announce = move || meter.warn(&notice);
+    database::open_for_long_read(url, &args.postgres, Duration::from_secs(seconds.into()), announce).await
+}
+
+/// The database to check, and the meter that shows how much of it is done.
+struct Source<'a> {
+    store: &'a dyn Store,
+    url: &'a DatabaseUrl,
+    meter: &'a ProgressMeter,
+}
+
 /// Runs the audit, and updates the state file if there is one. Stores the findings in `outcome`, even if the audit
 /// fails partway. Returns the result of [`State::has_lost_reports`].
 async fn check_store(
-    store: &dyn Store,
+    Source { store, url, meter }: Source<'_>,
     args: &ReconcileArgs,
-    url: &DatabaseUrl,
     scope: &Scope,
     saved: Option<StateContext>,
     books: Option<&ReplayedBooks>,
     outcome: &mut CheckOutcome,
 ) -> anyhow::Result<bool> {
-    let meter = ProgressMeter::new();
     let describe_database = || format!("database {url}");
     let mut on_progress = |progress: Progress| meter.set_progress(progress.records, progress.records_total());
     let unfinished_error = |report: Report, source| audit::UnfinishedAudit { so_far: report.into(), source };

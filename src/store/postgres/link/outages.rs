@@ -36,9 +36,13 @@ struct History {
     is_streaming: bool,
 }
 
+/// Tells the user that a wait has begun.
+pub(crate) type AnnounceWait = Box<dyn Fn() + Send + Sync>;
+
 pub(crate) struct OutagePolicy {
     /// How long an outage may last.
     limit: Duration,
+    announce: AnnounceWait,
     /// The end of the wait, during an outage. All reads share it, so that they do not wait one after the other.
     deadline: Mutex<Option<Deadline>>,
     first: History,
@@ -46,11 +50,11 @@ pub(crate) struct OutagePolicy {
 
 impl OutagePolicy {
     /// Returns `None` if the server does not tell its history, as some managed services do not.
-    pub(super) async fn new(pool: &Pool, limit: Duration) -> Option<OutagePolicy> {
+    pub(super) async fn new(pool: &Pool, limit: Duration, announce: AnnounceWait) -> Option<OutagePolicy> {
         let mut borrowed = pool.borrow_connection(false).await.ok()?;
         let first = read_history(pool, &mut borrowed).await;
         pool.return_connection(borrowed, first.as_ref().err()).await;
-        Some(OutagePolicy { limit, deadline: Mutex::default(), first: first.ok()? })
+        Some(OutagePolicy { limit, announce, deadline: Mutex::default(), first: first.ok()? })
     }
 
     /// Borrows a connection, and waits for the server if necessary.
@@ -72,12 +76,11 @@ impl OutagePolicy {
         }
     }
 
-    /// Returns the end of the wait. The first call in an outage tells the user why nothing moves.
+    /// Returns the end of the wait. The first call in an outage announces it.
     fn deadline(&self) -> Deadline {
         *self.deadline.lock().get_or_insert_with(|| {
-            let seconds = self.limit.as_secs();
-            if seconds > 0 {
-                tracing::warn!("the database is unavailable, so this command waits for it, for up to {seconds} s");
+            if !self.limit.is_zero() {
+                (self.announce)();
             }
             Deadline::after(self.limit)
         })

@@ -68,7 +68,11 @@ async fn audit_goes_on_after_a_restart_but_not_after_a_failover() {
     }
 
     let impatient = InterruptedAudit::start(&on_primary, &["--database-outage-seconds", "0"]).await;
-    assert_exit(&impatient.process.finish(TIMEOUT), 3, &["not finished"]);
+    let ended = impatient.process.finish(TIMEOUT);
+    assert_exit(&ended, 3, &["not finished"]);
+    assert!(!ended.err.contains("waits"), "{}", ended.err);
+    let in_vain = InterruptedAudit::start(&on_primary, &["--database-outage-seconds", "2"]).await;
+    assert_exit(&in_vain.process.finish(TIMEOUT), 3, &["waits for it for up to 2 seconds", "not finished"]);
 
     let audit = InterruptedAudit::start(&on_primary, &[]).await;
     primary.crash();

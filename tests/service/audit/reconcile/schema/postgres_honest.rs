@@ -74,6 +74,19 @@ async fn months_that_were_detached_concurrently_and_attached_again_cause_no_find
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
+async fn detached_month_is_named_as_the_only_cause() {
+    let database = create_played_database().await;
+    let bounds = "FOR VALUES FROM (razz_first_id('2020-01-01 UTC')) TO (razz_first_id('2020-02-01 UTC'))";
+    run(&database.owner_url(), &format!("CREATE TABLE hands_2020_01 PARTITION OF hands {bounds}")).await;
+
+    let ended = reconcile(&database.dealer_url(), &[]);
+
+    let is_named = ended.out.contains("a partition of 2020-01 is missing");
+    assert!(ended.code == Some(1) && is_named && !ended.out.contains("false index"), "{}{}", ended.out, ended.err);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
 async fn running_or_cancelled_reindex_disturbs_neither_audits_nor_payments() {
     // In the second phase, the old index has another name, but still rejects duplicates.
     for (lock, phase) in [
