@@ -23,7 +23,8 @@ pub struct DailyTotals {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct GroupKey {
-    currency: String,
+    /// `None` for the default currency, because empty strings are slow to compare.
+    currency: Option<String>,
     /// The number of days since 1 January 1970, or `None` for rows that belong to no day.
     day: Option<i64>,
     part: ReportPart,
@@ -139,7 +140,8 @@ impl DailyTotals {
 
 impl GroupKey {
     fn new(currency: &str, at: Option<i64>, part: ReportPart) -> GroupKey {
-        GroupKey { currency: currency.to_owned(), day: at.map(|at| at.div_euclid(DAY)), part }
+        let currency = (!currency.is_empty()).then(|| currency.to_owned());
+        GroupKey { currency, day: at.map(|at| at.div_euclid(DAY)), part }
     }
 
     fn describe_total_mismatch(&self, [stored, counted]: [GroupTotal; 2]) -> String {
@@ -166,7 +168,7 @@ impl GroupKey {
 
         let midnight = self.day.map(|day| rfc3339(Micros(day.saturating_mul(DAY))));
         let date = midnight.map(|time| format!(" for {} (UTC)", time.split('T').next().unwrap_or_default()));
-        let currency = in_currency(&self.currency);
+        let currency = in_currency(self.currency.as_deref().unwrap_or_default());
         format!("{name}{}{currency} {difference}", date.unwrap_or_default())
     }
 }

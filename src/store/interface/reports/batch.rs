@@ -37,17 +37,21 @@ impl Batch {
 
     /// Returns what to add to each stored total.
     pub(crate) fn all_totals(&self) -> BTreeMap<TotalKey, Subtotal> {
-        let mut all = BTreeMap::<TotalKey, Subtotal>::new();
+        // `None` stands for all players. Comparing empty strings is many times slower on processors with AVX-512.
+        let mut all = BTreeMap::<_, Subtotal>::new();
         for (TotalKey { currency, player, span: shortest, start, figure }, subtotal) in &self.totals {
-            for name in [player.as_str()].into_iter().chain((Party::of(player) == Party::Player).then_some(ALL_PLAYERS))
+            for name in [Some(player.as_str())].into_iter().chain((Party::of(player) == Party::Player).then_some(None))
             {
                 for span in Span::ALL.into_iter().filter(|span| span >= shortest) {
-                    let (currency, start) = (currency.clone(), span.round_down(*start));
-                    let key = TotalKey { currency, player: name.to_owned(), span, start, figure: *figure };
-                    *all.entry(key).or_default() += *subtotal;
+                    *all.entry((currency, name, span, span.round_down(*start), *figure)).or_default() += *subtotal;
                 }
             }
         }
-        all
+
+        let with_key = all.into_iter().map(|((currency, name, span, start, figure), subtotal)| {
+            let player = name.unwrap_or(ALL_PLAYERS).to_owned();
+            (TotalKey { currency: currency.clone(), player, span, start, figure }, subtotal)
+        });
+        with_key.collect()
     }
 }
