@@ -158,7 +158,8 @@ CREATE TABLE report_rake (
     name text NOT NULL COLLATE pg_catalog."C",
     rake bigint NOT NULL,
     hands bigint NOT NULL
-);
+)
+WITH (fillfactor='70');
 ALTER TABLE ONLY report_rake
     ADD CONSTRAINT report_rake_pkey PRIMARY KEY (currency, kind, is_day, start, name);
 GRANT SELECT,INSERT ON TABLE report_rake TO razz_dealer;
@@ -191,7 +192,8 @@ CREATE TABLE report_totals (
     billions bigint NOT NULL,
     units bigint NOT NULL,
     entries bigint NOT NULL
-);
+)
+WITH (fillfactor='70');
 ALTER TABLE ONLY report_totals
     ADD CONSTRAINT report_totals_pkey PRIMARY KEY (currency, player, span, start, figure);
 CREATE INDEX report_totals_by_time ON report_totals USING btree (currency, span, start);
@@ -426,6 +428,7 @@ ALTER TABLE ONLY wallet_records
     ADD CONSTRAINT table_transfers UNIQUE (table_id, table_seq);
 ALTER TABLE ONLY wallet_records
     ADD CONSTRAINT wallet_records_pkey PRIMARY KEY (player, seq);
+CREATE INDEX razz_payment_currencies ON wallet_records USING btree (split_part(player, ' '::text, 2), stored_at, player, seq) WHERE (seat IS NULL);
 CREATE INDEX razz_payment_times ON wallet_records USING btree (stored_at, player, seq) WHERE (seat IS NULL);
 CREATE INDEX table_times ON wallet_records USING btree (table_id, stored_at) WHERE (table_id IS NOT NULL);
 CREATE UNIQUE INDEX wallet_requests ON wallet_records USING btree (player, actor, request_id) WHERE (table_id IS NULL);

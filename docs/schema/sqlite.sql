@@ -425,6 +425,8 @@ CREATE TABLE wallet_records (
     FOREIGN KEY (table_id, table_seq) REFERENCES table_records (table_id, seq)
 ) STRICT;
 CREATE UNIQUE INDEX deposits_by_request ON wallet_records (player, actor, request_id) WHERE table_id IS NULL;
+CREATE INDEX payments_by_currency
+ON wallet_records (substr(player, instr(player || ' ', ' ') + 1), stored_at, player, seq) WHERE seat IS NULL;
 CREATE INDEX payments_by_time ON wallet_records (stored_at, player, seq) WHERE seat IS NULL;
 CREATE INDEX transfers_by_player_and_table ON wallet_records (player, table_id, seq) WHERE table_id IS NOT NULL;
 CREATE INDEX transfers_by_player_and_time ON wallet_records (player, stored_at, seq);
