@@ -22,7 +22,7 @@ const MAX_LATER_LEAVES: u32 = 10_000;
 /// If the store fails.
 pub async fn current_books(store: &dyn Store, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
     match books_from_totals(store, currencies).await? {
-        // A difference says that chips are missing. Wrong reports must not cause that, so only the payments can show one.
+        // A difference says that chips are missing. Wrong reports must not cause one, so the payments must confirm it.
         Some(books) if books.values().all(|books| books.difference() == 0) => Ok(books),
         _ => store.parts().reports.books(currencies).await,
     }
