@@ -17,7 +17,7 @@ async fn urgent_buttons_appear_while_a_report_hangs() {
     let read = async |path: &str| Page::get(address, path, "").await.read_until("</html>").await;
     // Each case has a table that a report reads, a page, its button, and a part of the report.
     let cases = [
-        ("wallet_records", "/?", "Stop play", "Nothing was deposited yet."),
+        ("report_totals", "/?", "Stop play", "Nothing was deposited yet."),
         ("report_rake", "/?", "Stop play", "Rake today"),
         ("report_seats", "/player?id=ann&", "Suspend", "No sessions."),
     ];

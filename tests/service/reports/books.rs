@@ -141,10 +141,10 @@ async fn slow_books_take_one_connection_and_let_other_reports_run() {
     let server = AuthServer::with_store(db.store().await).await;
     let mut platform = server.client(&[Role::Platform], "platform").await;
     wait_for_reports(&mut platform).await;
-    let mut lock = lock_table(&db, "wallet_records").await;
+    let mut lock = lock_table(&db, "report_totals").await;
     let mut count_waiting_reads = async || -> i64 {
         let sql = "SELECT count(*) FROM pg_locks JOIN pg_database ON oid = database AND datname = current_database() \
-                   WHERE relation = 'wallet_records'::regclass AND mode = 'AccessShareLock' AND NOT granted";
+                   WHERE relation = 'report_totals'::regclass AND mode = 'AccessShareLock' AND NOT granted";
         sqlx::query_scalar(sql).fetch_one(&mut lock).await.expect("a count")
     };
 
