@@ -3,6 +3,7 @@
 use razz_dealer::internal::engine::Currencies;
 use razz_dealer::internal::ledger::{HOUSE, WalletKey};
 use razz_dealer::internal::reports::current_books;
+use sqlx::{Connection as _, PgConnection};
 use support::model::{currency, player};
 use support::test_dealer::{TestDb, TestDealer, chips, context, sealing_key};
 use support::test_server::TestServer;
@@ -69,12 +70,23 @@ async fn current_books_read_only_the_payments_that_the_reports_lack() {
     update_reports(&db).await;
     pay(&db, &[wallet("ann", ""), wallet("ann", "eur")], 3, 1).await;
 
-    let before = db.read_count().await;
+    // Statistics lack a session's reads until it ends, and `read_count` waits for that. Its own figure would include
+    // the deleted rows of the log's queue, which a transaction in any other database can keep.
+    let count_transfers_read = async || -> i64 {
+        db.read_count().await;
+        let mut owner = PgConnection::connect(&db.url()).await.expect("the database");
+        let sql = "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'wallet_records'";
+        let count = sqlx::query_scalar(sql).fetch_one(&mut owner).await.expect("a count");
+        owner.close().await.expect("closed");
+        count
+    };
+
+    let before = count_transfers_read().await;
     let store = db.store().await;
     let books = current_books(&*store, &Currencies::All).await.expect("the books");
     store.close().await;
 
     assert_eq!((books["eur"].deposits, books["eur"].withdrawals, books[""].deposits), (906, 302, 3));
-    let rows = usize::try_from(db.read_count().await - before).expect("a count");
-    assert!(rows < PAYMENTS / 2, "{rows}");
+    let rows = count_transfers_read().await - before;
+    assert!((4..=20).contains(&rows), "{rows}");
 }
