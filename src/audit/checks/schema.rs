@@ -17,9 +17,17 @@ pub(crate) fn is_about_schema(text: &str) -> bool {
     text.strip_prefix("database: ").is_some_and(|what| what.starts_with(SCHEMA_DIFFERS))
 }
 
-/// Checks the schema, and in a full audit also that the rows agree with it. Returns whether this audit or an earlier
-/// one has checked the schema.
-pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<bool, StoreError> {
+/// What the later steps of an audit need to know about the schema.
+#[derive(Clone, Copy)]
+pub struct SchemaCheck {
+    /// Whether this audit or an earlier one has checked the schema.
+    pub was_ever_checked: bool,
+    /// Whether rows contradict an index or the bounds of a partition. Two queries can then see different rows.
+    pub has_false_declarations: bool,
+}
+
+/// Checks the schema, and in a full audit also that the rows agree with it.
+pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Result<SchemaCheck, StoreError> {
     let at = FindingLocation::default();
     let was_checked = compare_schema(inputs, findings).await?;
 
@@ -30,6 +38,7 @@ pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Resul
         findings.add(Finding::Record { at: at.clone(), what });
     }
 
+    let mut has_false_declarations = false;
     if inputs.reads_all_hands() {
         let schema = inputs.store.parts().schema;
         for damage in findings.report_if_corrupt(&at, schema.check_integrity().await)?.unwrap_or_default() {
@@ -41,10 +50,12 @@ pub async fn check_schema(inputs: &Inputs<'_>, findings: &mut Findings) -> Resul
             findings,
             "the rows were not compared with the schema",
             schema.find_false_declarations().await,
-        )?;
-        report_differences(findings, differences.unwrap_or_default());
+        )?
+        .unwrap_or_default();
+        has_false_declarations = !differences.is_empty();
+        report_differences(findings, differences);
     }
-    Ok(was_checked || was_checked_before)
+    Ok(SchemaCheck { was_ever_checked: was_checked || was_checked_before, has_false_declarations })
 }
 
 /// Like [`check_schema`], but reads only the catalogue.

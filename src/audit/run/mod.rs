@@ -20,7 +20,7 @@ use super::checks::log::stored_checkpoint::check_stored_checkpoint;
 use super::checks::log::tree::read_log_state;
 use super::checks::missing::{report_missing_partitions, report_missing_rows};
 use super::checks::reports::ExpectedReports;
-use super::checks::schema::check_schema;
+use super::checks::schema::{SchemaCheck, check_schema};
 use super::checks::staff::records::{StaffHistory, check_staff_record_versions, replay_staff_records};
 use super::checks::staff::seizures::check_seizures;
 use super::checks::staff::stops::{Stop, read_stops};
@@ -57,7 +57,7 @@ pub async fn run_audit(
     };
 
     let mut results = JobResults::default();
-    let (has_checked_schema, reports, answers) = match begin_checks(&inputs, &mut results.findings).await {
+    let (schema, reports, answers) = match begin_checks(&inputs, &mut results.findings).await {
         Ok(begun) => begun,
         Err(error) => return (results.findings.finish(), Err(error)),
     };
@@ -79,7 +79,7 @@ pub async fn run_audit(
     let runner = Runner { inputs: &Inputs { log, ..inputs }, shared: &shared, thread: 0 };
     let result = match inputs.scope.only {
         Some(table) => Box::pin(audit_one_table(&runner, &mut results, table)).await,
-        None => audit_database(&runner, &mut results, has_checked_schema).await,
+        None => audit_database(&runner, &mut results, schema).await,
     };
 
     let mut report = results.findings.finish();
@@ -91,18 +91,18 @@ pub async fn run_audit(
     (report, result)
 }
 
-/// Checks the schema, and reads what the replays are compared with. Returns whether any audit has checked the schema.
+/// Checks the schema, and reads what the replays are compared with.
 async fn begin_checks(
     inputs: &Inputs<'_>,
     findings: &mut Findings,
-) -> Result<(bool, ExpectedReports, DealerAnswers), StoreError> {
+) -> Result<(SchemaCheck, ExpectedReports, DealerAnswers), StoreError> {
     let schema = Box::pin(check_schema(inputs, findings));
     let rest = Box::pin(async { (ExpectedReports::begin(inputs).await, DealerAnswers::read(inputs).await) });
 
     // Both mostly wait for the database, which can work on them at the same time.
-    let (has_checked_schema, (reports, answers)) =
+    let (schema, (reports, answers)) =
         if inputs.scope.pace.threads > 1 { try_join(schema, rest.map(Ok)).await? } else { (schema.await?, rest.await) };
-    Ok((has_checked_schema, reports, answers))
+    Ok((schema, reports, answers))
 }
 
 async fn read_log_and_staff(
@@ -122,7 +122,7 @@ async fn read_log_and_staff(
 async fn audit_database(
     runner: &Runner<'_>,
     results: &mut JobResults,
-    has_checked_schema: bool,
+    schema: SchemaCheck,
 ) -> Result<FinishedAudit, StoreError> {
     let Runner { inputs, shared, .. } = *runner;
     let checked_before = inputs.starting_baselines().map_or(0, Baselines::hand_count);
@@ -136,9 +136,12 @@ async fn audit_database(
         shared.answers.skip_hands();
     }
 
+    // Without a month's hands, one range of a sweep would span all records of that month. Under a false declaration,
+    // a sweep could see other rows than the dealer's own queries, which read by table.
+    let can_sweep = has_all_partitions && !schema.has_false_declarations;
     // An altered schema can hide a row from a sweep that another query would find.
     let is_schema_intact = results.findings.is_empty();
-    let checked = replay_tables(runner, results, has_all_partitions).await?.filter(|_| is_schema_intact);
+    let checked = replay_tables(runner, results, can_sweep).await?.filter(|_| is_schema_intact);
     results.notes.lost_decks.report_lost_decks(&mut results.findings);
     runner.replay_all_wallets(results).await?;
     if let Some(start) = inputs.starting_baselines() {
@@ -176,7 +179,7 @@ async fn audit_database(
         staff,
         closed_books,
         signed_size,
-        has_checked_schema,
+        has_checked_schema: schema.was_ever_checked,
         ..rest
     });
     Ok(FinishedAudit { baselines, ..FinishedAudit::default() })
@@ -186,11 +189,10 @@ async fn audit_database(
 async fn replay_tables(
     runner: &Runner<'_>,
     results: &mut JobResults,
-    has_all_partitions: bool,
+    can_sweep: bool,
 ) -> Result<Option<HandId>, StoreError> {
-    // Without a month's hands, one range of a sweep would span all records of that month.
     let (SweepResults { mut tables, unordered, checked }, mut result) =
-        if has_all_partitions { Box::pin(sweep_tables(runner)).await } else { (SweepResults::default(), Ok(())) };
+        if can_sweep { Box::pin(sweep_tables(runner)).await } else { (SweepResults::default(), Ok(())) };
     results.merge(unordered);
 
     if result.is_ok() {

@@ -1,8 +1,10 @@
 //! The ways in which an owner makes the planner trust something false. The sweep tries them too.
 
+use razz_dealer::internal::audit::{Baselines, Extent, Scope};
 use razz_dealer::internal::engine::Currencies;
 use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::internal::store::{HandQuery, PaymentQuery, Store};
+use support::audits::{FINE_SWEEP, audit_at_paces};
 use support::database::{Database, run, url};
 
 use super::postgres::check_cases;
@@ -231,6 +233,24 @@ async fn comparison_of_answers_alone_finds_the_tricks_on_postgres() {
         found += usize::from(check_comparison(&copy.connect().await, &honest, &copy.dealer_url(), trick).await);
     }
     assert!(found >= 2, "only {found} tricks changed an answer");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn false_bounds_of_a_partition_give_the_same_findings_at_every_pace() {
+    let database = create_played_database().await;
+
+    for (trick, _) in ON_POSTGRES.iter().filter(|(trick, _)| trick.contains("ATTACH PARTITION")) {
+        let copy = database.copy().await;
+        run(&url(&Database::server_url(), None, copy.name()), &format!("SET ROLE owner; {trick}")).await;
+        let store = copy.connect().await;
+
+        let earlier = (&Baselines::default(), Extent::Full);
+        let (report, _) = audit_at_paces(&store, &Scope::default(), earlier, &[FINE_SWEEP]).await;
+
+        assert!(!report.records.findings.is_empty(), "{trick}");
+        store.close().await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
