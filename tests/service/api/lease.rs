@@ -94,6 +94,23 @@ async fn renewals_have_no_rate_limit() {
     }
 }
 
+/// Only a renewal that begins a lease or ends a lapse reads the staff records, which say whether play is stopped.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres and spare CPU time: tests/run"]
+async fn timely_renewal_needs_only_the_row_of_the_lease() {
+    let db = TestDb::postgres().await;
+    let mut server = TestServer::with_system_clock(db.store().await).await;
+    let mut owner = PgConnection::connect(&db.url()).await.expect("the server");
+    renew(&mut server.client).await;
+
+    sqlx::raw_sql("BEGIN; LOCK staff_records").execute(&mut owner).await.expect("locked");
+    let renewed = server.client.server.renew_lease(pb::RenewLeaseRequest {}).await;
+
+    renewed.expect("the lock holds up nothing");
+    owner.close().await.expect("unlocked");
+    server.stop().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres and an idle machine: tests/run"]
 async fn flood_of_calls_causes_no_lapse() {

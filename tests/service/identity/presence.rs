@@ -62,6 +62,14 @@ async fn deal_with_reconnect_time(server: &AuthServer) -> Client {
     platform
 }
 
+async fn report_that_bob_has_disconnected(platform: &mut Client) {
+    let table_id = TABLE.to_owned();
+    let player_id = "bob".to_owned();
+    let request_id = "late".to_owned();
+    let late = pb::SetConnectedRequest { table_id, player_id, connected: Some(false), request_id };
+    platform.tables.set_connected(late).await.expect("reported");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn r38_player_is_connected_while_their_stream_is_open() {
     let server = AuthServer::start().await;
@@ -90,11 +98,7 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
     expect_events(&mut table, &["Seat 1 has disconnected", "Seat 1 has reconnected"]).await;
 
     // The platform may know that an open stream is dead, so after its report only a new stream reconnects bob.
-    let table_id = TABLE.to_owned();
-    let player_id = "bob".to_owned();
-    let request_id = "late".to_owned();
-    let late = pb::SetConnectedRequest { table_id, player_id, connected: Some(false), request_id };
-    platform.tables.set_connected(late).await.expect("reported");
+    report_that_bob_has_disconnected(&mut platform).await;
     expect_events(&mut table, &["Seat 2 has disconnected"]).await;
     assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "bob stays disconnected");
 
@@ -117,6 +121,31 @@ async fn r38_player_is_connected_while_their_stream_is_open() {
     eventually("the report about bob", async || disconnected().await[1]).await;
     assert_eq!(disconnected().await, [false, true]);
     drop((ann_stream, bob_stream));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn r38_closed_stream_is_no_disconnect_without_reconnect_time() {
+    let server = AuthServer::start().await;
+    server.deal().await;
+    let mut table = open_stream(&mut server.client(&[Role::Platform], "lobby").await, "").await;
+
+    drop(open_stream(&mut server.client(&[Role::Player], "ann").await, "").await);
+
+    assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "nothing is stored");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn r38_closed_stream_does_not_repeat_the_disconnect_that_the_platform_has_reported() {
+    let server = AuthServer::start().await;
+    let mut platform = deal_with_reconnect_time(&server).await;
+    let mut table = open_stream(&mut platform, "").await;
+    let stream = open_stream(&mut server.client(&[Role::Player], "bob").await, "").await;
+    report_that_bob_has_disconnected(&mut platform).await;
+    expect_events(&mut table, &["Seat 2 has disconnected"]).await;
+
+    drop(stream);
+
+    assert!(timeout(Duration::from_secs(3), table.message()).await.is_err(), "nothing more is stored");
 }
 
 #[tokio::test(flavor = "multi_thread")]

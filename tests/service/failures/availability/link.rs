@@ -21,7 +21,7 @@ use support::wait::{WithTimeout, eventually};
 use tokio::time::sleep;
 use tonic::{Status, Streaming};
 
-use super::{send_with_retries, wait_for_idle_jobs, wait_until, watch_table};
+use super::{ReplicatedPair, send_with_retries, wait_for_idle_jobs, wait_until, watch_table};
 
 /// Long enough for three failed checks, and for the two seconds over which streams end.
 const TIME_TO_END_STREAMS: Duration = Duration::from_secs(6);
@@ -225,4 +225,45 @@ async fn failed_login_does_not_hide_a_session_that_may_lead_to_another_database(
 
     assert!(stamps.may_have_left(seen, since));
     assert!(!stamps.may_have_left(seen, Stopwatch::start()));
+}
+
+/// No guard polls here, and no session is opened, so only the identity of the server in use can show the change.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Postgres: tests/run"]
+async fn server_in_use_is_compared_with_the_instance_that_has_passed() {
+    let pair = ReplicatedPair::start().await;
+
+    for cluster in [&pair.first, &pair.second] {
+        let settings = PostgresSettings::new(&pair.url_on(cluster, "dealer"));
+        let store = eventually("the database", async || PostgresStore::open(settings.clone()).await.ok()).await;
+        let stamps = store.parts().stamps;
+        let current = stamps.read_instance().await.expect("an instance");
+        let (mut restarted, mut with_other_role) = (current, current);
+        restarted.epoch.0 -= 1;
+        with_other_role.is_standby ^= true;
+
+        let has_left = [current, restarted, with_other_role].map(|seen| stamps.may_have_left(seen, Stopwatch::start()));
+
+        // A standby is not compared with the witness, so its restart does not matter.
+        assert_eq!(has_left, [false, !current.is_standby, true]);
+        store.close().await;
+    }
+}
+
+/// On one thread, both requests are queued before the heartbeat runs, so they share a beat.
+#[tokio::test]
+#[ignore = "needs Postgres: tests/run"]
+async fn confirmation_does_not_displace_the_check_for_locks() {
+    let database = Database::create().await;
+    let store = database.store().await;
+    let heartbeat = store.parts().heartbeat.expect("a heartbeat");
+    let epoch = store.parts().stamps.read_instance().await.expect("an instance").epoch;
+    let mut owner = PgConnection::connect(&database.owner_url()).await.expect("the server");
+    // The next regular check, which would hide the fault, is a second away after this one.
+    heartbeat.wait_for_beat().await.expect("nothing is locked");
+
+    sqlx::raw_sql("BEGIN; LOCK hand_records").execute(&mut owner).await.expect("locked");
+    let (confirmed, checked) = tokio::join!(store.confirm(epoch), heartbeat.wait_for_beat());
+
+    assert_eq!((confirmed, checked), (Ok(()), Err(StoreError::Busy)));
 }

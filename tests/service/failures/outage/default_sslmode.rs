@@ -2,9 +2,7 @@
 //!
 //! The address 0.0.0.0 stands for another machine. It is no loopback address, but a connection to it reaches 127.0.0.1.
 
-use super::tls::TlsPostgres;
-
-const STEP: &str = "add sslmode=disable to the URL, or set PGSSLMODE=disable";
+use super::tls::{ADVICE_TO_DISABLE_TLS, TlsPostgres};
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Postgres: tests/run"]
@@ -12,16 +10,18 @@ async fn remote_server_that_declines_tls_is_refused() {
     let server = TlsPostgres::start_without_tls().await;
 
     server.check_cases(&[
-        ("dealer@0.0.0.0", STEP),
-        ("dealer@0.0.0.0?keepalives_idle=30", STEP),
-        ("dealer@/ PGHOST=0.0.0.0", STEP),
-        ("dealer@0.0.0.0 PGSSLMODE=", STEP),
-        ("dealer@localhost?hostaddr=0.0.0.0", STEP),
+        ("dealer@0.0.0.0", ADVICE_TO_DISABLE_TLS),
+        ("dealer@0.0.0.0?keepalives_idle=30", ADVICE_TO_DISABLE_TLS),
+        ("dealer@/ PGHOST=0.0.0.0", ADVICE_TO_DISABLE_TLS),
+        ("dealer@0.0.0.0 PGSSLMODE=", ADVICE_TO_DISABLE_TLS),
+        ("dealer@localhost?hostaddr=0.0.0.0", ADVICE_TO_DISABLE_TLS),
         // Each host has its own default.
-        ("dealer@127.0.0.1,0.0.0.0", STEP),
+        ("dealer@127.0.0.1,0.0.0.0", ADVICE_TO_DISABLE_TLS),
         ("dealer@127.0.0.1,localhost", ""),
         ("dealer@LOCALHOST", ""),
         ("dealer@db.test?hostaddr=127.0.0.1", ""),
+        ("dealer@0.0.0.0?sslmode=verify-full", "TLS"),
+        ("dealer@0.0.0.0 PGSSLMODE=verify-full", "TLS"),
         ("dealer@0.0.0.0?sslmode=disable", ""),
         ("dealer@0.0.0.0?sslmode=prefer", ""),
         ("dealer@0.0.0.0 PGSSLMODE=disable", ""),
@@ -38,7 +38,9 @@ async fn remote_server_needs_a_trusted_certificate_for_its_name() {
         ("dealer@db.test?hostaddr=0.0.0.0&sslrootcert=other.crt", "UnknownIssuer"),
         ("dealer@other.test?hostaddr=0.0.0.0&sslrootcert=ca.crt", "not valid for name"),
         ("dealer@0.0.0.0", "Set sslrootcert"),
-        ("dealer@0.0.0.0", STEP),
+        ("dealer@0.0.0.0", ADVICE_TO_DISABLE_TLS),
+        ("dealer@0.0.0.0?sslmode=verify-full", "UnknownIssuer"),
+        ("dealer@0.0.0.0 PGSSLMODE=verify-full", "UnknownIssuer"),
         ("dealer@0.0.0.0?sslrootcert=missing.crt", "sslrootcert missing.crt"),
         // The server accepts this role only without TLS.
         ("plain@0.0.0.0?sslrootcert=other.crt", "UnknownIssuer"),

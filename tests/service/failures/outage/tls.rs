@@ -20,6 +20,7 @@ use support::wait::{TIMEOUT, eventually, eventually_blocking};
 /// connection string is the URL after `postgres://`, followed by space-separated environment variables.
 type Case = (&'static str, &'static str);
 
+pub const ADVICE_TO_DISABLE_TLS: &str = "add sslmode=disable to the URL, or set PGSSLMODE=disable";
 const CERTIFICATE_HINT: &str = "version 3 certificate that has its host name in subjectAltName";
 
 /// A Postgres server with TLS. Commands run in the folder that holds its certificates.
@@ -66,6 +67,9 @@ impl TlsPostgres {
             let RunOutput { code, err, .. } = self.connect(case);
             let expected = if words.is_empty() { 0 } else { 2 };
             assert!(code == Some(expected) && err.contains(words), "{case}: expected {words:?}, got {code:?}: {err}");
+
+            let asks_for_tls = ["verify-", "require", "ssl=true", "=system"].iter().any(|word| case.contains(word));
+            assert!(!(asks_for_tls && err.contains(ADVICE_TO_DISABLE_TLS)), "{case} asks for TLS: {err}");
         }
     }
 
