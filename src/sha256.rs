@@ -5,12 +5,12 @@ use sha2::Digest;
 /// Returns the SHA-256 hash of the concatenation of `parts`.
 ///
 /// `sha2` is faster on short inputs if the processor has SHA instructions. Without them it falls back to portable code,
-/// and `ring`'s vectorised code is much faster.
+/// and AWS-LC's vectorised code is much faster.
 #[inline]
 pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
     #[cfg(target_arch = "x86_64")]
     if !is_x86_feature_detected!("sha") {
-        return sha256_with_ring(parts);
+        return sha256_with_aws_lc(parts);
     }
     let mut hash = sha2::Sha256::new();
     for part in parts {
@@ -20,8 +20,8 @@ pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
 }
 
 #[cfg(any(target_arch = "x86_64", test))]
-fn sha256_with_ring(parts: &[&[u8]]) -> [u8; 32] {
-    let mut hash = ring::digest::Context::new(&ring::digest::SHA256);
+fn sha256_with_aws_lc(parts: &[&[u8]]) -> [u8; 32] {
+    let mut hash = aws_lc_rs::digest::Context::new(&aws_lc_rs::digest::SHA256);
     for part in parts {
         hash.update(part);
     }
@@ -43,7 +43,7 @@ mod tests {
             for split in 0..=length {
                 let parts = [&bytes[..split], &bytes[split..length]];
                 assert_eq!(
-                    [sha256(&parts), sha256_with_ring(&parts)],
+                    [sha256(&parts), sha256_with_aws_lc(&parts)],
                     [expected; 2],
                     "{length} bytes, split at {split}"
                 );

@@ -1,6 +1,6 @@
 //! Reads and renders the open cases of a suspended player, for the player's page and the suspension forms.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::context::PageContext;
 use super::html::format;
@@ -22,11 +22,11 @@ pub async fn list_open_cases(context: &PageContext, player: &str) -> PageResult<
     Ok(call!(context, staff.list_staff_records(request))?.open_cases)
 }
 
-pub fn render_case_id(case_id: &str) -> Markup {
+pub fn render_case_id(case_id: &str) -> Html {
     html! { @if case_id.is_empty() { i { "shared" } } @else { (format::text(case_id)) } }
 }
 
-pub fn render_summary(page: &PageContext, case: &pb::OpenCase) -> Markup {
+pub fn render_summary(page: &PageContext, case: &pb::OpenCase) -> Html {
     html! {
         b { "Suspended" @if case.block_withdrawals { ", withdrawals blocked" } }
         " since " (format::time(page, case.time))

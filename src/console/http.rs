@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use axum::body::{Body, to_bytes};
-use axum::response::{Html, IntoResponse};
+use axum::response::IntoResponse;
 use futures_util::{Stream, StreamExt};
 use hyper::StatusCode;
 use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE, LOCATION};
-use maud::Markup;
+use maud::Html;
 use url::form_urlencoded;
 
 use crate::client::{Problem, ProblemKind};
@@ -75,8 +75,8 @@ pub(super) fn url(path: &str, query: &[(&str, &str)]) -> String {
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
-pub(super) fn html_response(markup: Markup) -> Response {
-    Html(markup.into_string()).into_response()
+pub(super) fn html_response(markup: Html) -> Response {
+    axum::response::Html(markup.into_string()).into_response()
 }
 
 pub(super) fn file_response(content_type: &'static str, body: impl Into<Body>) -> Response {

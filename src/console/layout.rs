@@ -1,7 +1,7 @@
 //! The layout that all pages share: header, navigation and footer. Also renders the error page.
 
 use hyper::StatusCode;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::context::PageContext;
 use super::html::{alerts, format, links, widgets};
@@ -48,11 +48,11 @@ const SUCCESS_NOTICES: [(&str, &str); 33] = [
     ("last-hand", "You can see no later hand at this table."),
 ];
 
-pub(super) fn render_page(page: &PageContext, title: &str, content: &Markup) -> Response {
+pub(super) fn render_page(page: &PageContext, title: &str, content: &Html) -> Response {
     render_document(Some(page), title, content)
 }
 
-pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: &Markup) -> Response {
+pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: &Html) -> Response {
     let done = page.and_then(|page| SUCCESS_NOTICES.iter().find(|(form, _)| *form == page.params.get("done")));
     http::html_response(html! {
         (DOCTYPE)
@@ -96,7 +96,7 @@ pub(super) fn render_document(page: Option<&PageContext>, title: &str, content: 
     })
 }
 
-fn render_navigation(page: &PageContext) -> Markup {
+fn render_navigation(page: &PageContext) -> Html {
     let is_player = page.has_role(Role::Player);
     let entries = [
         ("/", "Room", true),
@@ -160,7 +160,7 @@ fn is_damage_for_auditor(page: Option<&PageContext>, problem: &Problem) -> bool 
     problem.reason == "RECORD_DAMAGED" && !has_own_advice && page.is_some_and(|page| page.may_call("Reconcile"))
 }
 
-fn render_damage(problem: &Problem) -> Markup {
+fn render_damage(problem: &Problem) -> Html {
     html! {
         p.notice.bad role="alert" { "The stored records are damaged, so this page cannot be shown." }
         p { "The dealer reports: " (format::text(&problem.message)) }

@@ -3,10 +3,10 @@
 use std::fmt;
 use std::ops::RangeInclusive;
 
+use aws_lc_rs::signature::RsaPublicKeyComponents;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::Algorithm;
-use ring::signature::RsaPublicKeyComponents;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -194,7 +194,7 @@ fn decode_coordinate(member: &Value) -> Result<[u8; 32], SkipReason> {
 }
 
 /// Decodes an integer and strips the leading zeros that some providers add. They must not count towards the key size,
-/// and `ring` rejects them.
+/// and AWS-LC rejects them.
 fn decode_integer(member: &Value) -> Result<Vec<u8>, SkipReason> {
     Ok(decode_bytes(member)?.into_iter().skip_while(|byte| *byte == 0).collect())
 }

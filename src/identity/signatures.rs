@@ -1,12 +1,12 @@
-//! Verifies token signatures with `ring`. The functions of `jsonwebtoken` that sign and verify are not used, because
+//! Verifies token signatures with AWS-LC. The functions of `jsonwebtoken` that sign and verify are not used, because
 //! they need a process-wide crypto provider, and that belongs to the program that embeds this crate.
 
+use aws_lc_rs::signature::{
+    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,
+};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::Algorithm;
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, ED25519, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,
-};
 use serde::Deserialize;
 
 /// A public key, which is bound to one algorithm so that a token cannot choose a weaker one.

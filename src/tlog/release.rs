@@ -4,8 +4,8 @@
 //! *release*, starts a log with a new name. Its keys follow from the keys in the key file, the *roots*, so that no
 //! secret has to be copied to the dealers. This is a stored format: see `docs/audit/log-format.md`.
 
+use aws_lc_rs::hkdf::{HKDF_SHA256, Salt};
 use jiff::Timestamp;
-use ring::hkdf::{HKDF_SHA256, Salt};
 use zeroize::Zeroizing;
 
 use crate::evidence::{Checkpoint, MAX_NAME_BYTES, Signer, Verifier};

@@ -125,7 +125,7 @@ const BANNED_WORDS: &[(&[&str], &[&str])] = &[
         &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env", "HashMap", "HashSet", "serde*"],
     ),
     (&["evidence"], &["tokio*", "async*", "await", "std::time", "std::fs", "std::net", "std::env"]),
-    (&["console"], &["PreEscaped"]),
+    (&["console"], &["from_already_escaped*", "push_already_escaped"]),
     (&["engine"], &["f32", "f64"]),
     (&["grpc"], &["sqlite", "SqliteStore", "postgres", "PostgresStore"]),
 ];

@@ -1,6 +1,6 @@
 //! The currency of a form: the one that it begins with, and the question before a new one is added.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{FieldKind, Form};
 use crate::console::context::PageContext;
@@ -26,7 +26,7 @@ pub fn fill_currency(page: &PageContext, form: &Form, suggestions: &Suggestions,
 }
 
 /// Renders a question if the form would add a currency to the room. A mistyped one could never be removed.
-pub async fn ask_about_new_currency(page: &PageContext, form: &Form, suggestions: &Suggestions) -> Option<Markup> {
+pub async fn ask_about_new_currency(page: &PageContext, form: &Form, suggestions: &Suggestions) -> Option<Html> {
     let name = field_name(form).filter(|_| ["Deposit", "CreateTable"].contains(&form.method))?;
     let currency = page.param(name);
     let known = &suggestions.currencies.names;

@@ -1,6 +1,6 @@
 //! The "New game" form, which creates a private self-service table for friends and deposits their chips.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use prost_types::Duration;
 
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, validation_error};
@@ -85,7 +85,7 @@ pub fn add_game_preview(values: &Params, details: &mut SubjectDetails) {
 
 /// Returns a warning if any of the players is already a guest at one of the newest open tables. The host can start a
 /// second game by accident, because the host's link leads to this form even in the middle of a game.
-pub async fn duplicate_game_warning(page: &PageContext) -> Option<Markup> {
+pub async fn duplicate_game_warning(page: &PageContext) -> Option<Html> {
     let players = parse_players(page.params.get("players")).ok()?;
     let request = pb::ListTablesRequest { all_currencies: true, ..Default::default() };
     let newest = call!(page, tables.list_tables(request)).ok()?.tables;

@@ -1,6 +1,6 @@
 //! Forms that void a hand and open its deck.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{Field, FieldKind, Form, Subject, redirect_to_result};
 use crate::console::context::PageContext;
@@ -73,7 +73,7 @@ async fn open_deck(page: &PageContext) -> PageResult {
 }
 
 /// Renders the opened deck. If the deck was cut, also shows the position from which each card was dealt.
-fn render_deck(opened: &pb::OpenDeckResponse) -> Markup {
+fn render_deck(opened: &pb::OpenDeckResponse) -> Html {
     let Some(dealt) = opened.card_positions_by_player() else {
         let deck = html! { div.deck { @for card in &opened.deck { (cards::card(card)) } } };
         return widgets::panel("The deck from the top", Ok(deck));
@@ -91,7 +91,7 @@ fn render_deck(opened: &pb::OpenDeckResponse) -> Markup {
 }
 
 /// Renders cards, each with its position in the deck below it.
-fn cards_with_positions(cards: &[String], positions: impl IntoIterator<Item = i32>) -> Markup {
+fn cards_with_positions(cards: &[String], positions: impl IntoIterator<Item = i32>) -> Html {
     html! {
         div.deck {
             @for (card, position) in cards.iter().zip(positions) {

@@ -1,6 +1,6 @@
 //! Renders the two pages of a form: the input page and the confirmation page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{Field, FieldKind, Form, parse_number};
 use super::review;
@@ -69,7 +69,7 @@ fn render_fields(
     errors: &[Option<String>],
     suggestions: &Suggestions,
     is_included: fn(&Field) -> bool,
-) -> Markup {
+) -> Html {
     let first_error = errors.iter().position(Option::is_some);
     html! {
         div.fields {
@@ -89,7 +89,7 @@ pub fn confirmation_page(
     form: &Form,
     subject: &SubjectDetails,
     values: &Params,
-    warnings: &Markup,
+    warnings: &Html,
 ) -> Response {
     let names_currency = |field: &Field| field.kind == FieldKind::Currency && subject.suggestions.has_currencies;
     let given = form.fields.iter().filter(|field| values.has(field.name) || names_currency(field));
@@ -114,7 +114,7 @@ pub fn question_page(
     form: &Form,
     subject: &SubjectDetails,
     values: &Params,
-    question: &Markup,
+    question: &Html,
 ) -> Response {
     // `form.js` needs the currency even if it is the default one.
     let names_currency = |field: &Field| field.kind == FieldKind::Currency && subject.suggestions.has_currencies;
@@ -131,11 +131,11 @@ pub fn question_page(
     render_form_page(page, form, subject, values, "Is this right?", &content)
 }
 
-fn confirm_button(form: &Form) -> Markup {
+fn confirm_button(form: &Form) -> Html {
     html! { button.primary name="stage" value="confirmed" { (form.title) } }
 }
 
-fn cancel_link(subject: &SubjectDetails) -> Markup {
+fn cancel_link(subject: &SubjectDetails) -> Html {
     html! { a href=(subject.cancel_url.as_deref().unwrap_or("/")) { "Cancel" } }
 }
 
@@ -145,7 +145,7 @@ fn render_form_page(
     subject: &SubjectDetails,
     values: &Params,
     heading: &str,
-    content: &Markup,
+    content: &Html,
 ) -> Response {
     let path = format!("/do/{}", form.name);
     let is_long = form.fields.len() > 6;
@@ -173,7 +173,7 @@ fn render_form_page(
     layout::render_page(page, form.title, &content)
 }
 
-fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool, suggestions: &Suggestions) -> Markup {
+fn render_field(field: &Field, value: &str, error: Option<&str>, has_focus: bool, suggestions: &Suggestions) -> Html {
     let name = field.name;
     let note = format!("{}-note", field.name);
     let invalid = error.map(|_| "true");

@@ -1,6 +1,6 @@
 //! Warns before a payment that equals a recent one. A second form has a new request ID, so the dealer would book both.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{Form, parse_number};
 use super::wallets::{describe_internal_payment, named_player};
@@ -13,7 +13,7 @@ const RECENT_MS: i64 = 15 * 60 * 1000;
 const MAX_TRANSFERS: i32 = 100;
 
 /// Returns a warning if the wallet has just had a payment of the same kind and amount as the form's.
-pub async fn warn_of_equal_payment(page: &PageContext, form: &Form) -> Option<Markup> {
+pub async fn warn_of_equal_payment(page: &PageContext, form: &Form) -> Option<Html> {
     let (noun, kind, is_seizure) = match form.method {
         "Deposit" => ("deposit", TransferType::Deposit, false),
         "Withdraw" => ("withdrawal", TransferType::Withdrawal, false),

@@ -1,7 +1,7 @@
 //! Asks before a table's settings are saved, if they change the terms for seated players, get a clock that was not
 //! typed, have a time without a unit, or have stakes or a rake that look like a mistake.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{Field, FieldKind, Form, validation_error};
 use super::subject::SubjectDetails;
@@ -27,7 +27,7 @@ pub fn applies_to(form: &Form) -> bool {
 }
 
 /// Renders what the visitor must confirm, or returns `None` if the form can be saved at once.
-pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) -> PageResult<Option<Markup>> {
+pub fn render_question(page: &PageContext, form: &Form, table: &SubjectDetails) -> PageResult<Option<Html>> {
     if let Some(current) = &table.settings {
         merge::check_caps_are_current(&page.params, current)?;
     }
@@ -129,7 +129,7 @@ fn list_doubts(old: Option<&pb::TableSettings>, new: &pb::TableSettings, changed
 }
 
 /// Returns the label of each time that was typed without a unit, and the time as it would be saved.
-fn describe_times_without_unit(form: &Form, values: &Params) -> Vec<(&'static str, Markup)> {
+fn describe_times_without_unit(form: &Form, values: &Params) -> Vec<(&'static str, Html)> {
     let fields = form.fields.iter().filter(|field| is_time_without_unit(field, values.get(field.name)));
     fields.map(|field| (field.label, format::text(&describe_value(field, values.get(field.name))))).collect()
 }
@@ -144,7 +144,7 @@ fn describe_changed_terms(
     form: &Form,
     table: &SubjectDetails,
     changed_paths: &[&str],
-) -> Vec<(&'static str, Markup)> {
+) -> Vec<(&'static str, Html)> {
     // Compare with the table as it is now, because a colleague may have changed it since the form was shown.
     let mut current = Params::default();
     settings::fill_settings(&mut current, table.settings.as_ref());
@@ -168,7 +168,7 @@ fn describe_changed_terms(
     changes
 }
 
-fn render_sit_out_offer() -> Markup {
+fn render_sit_out_offer() -> Html {
     html! {
         div.field {
             label {

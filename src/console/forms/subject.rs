@@ -1,6 +1,6 @@
 //! Looks up the table, player, wallet or hand that a form acts on, so that visitors confirm names rather than IDs.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::form::{FieldKind, Form, Subject, validation_error};
 use crate::client::{Problem, ProblemKind};
@@ -16,10 +16,10 @@ use crate::pb;
 pub struct SubjectDetails {
     /// The heading above the fields. Defaults to the form's title.
     pub heading: Option<&'static str>,
-    pub facts: Vec<(&'static str, Markup)>,
+    pub facts: Vec<(&'static str, Html)>,
     /// The wallet's balance. It is shown only on the confirmation page, because on the input page it would be wrong as
     /// soon as the visitor typed another player's ID.
-    pub balance: Option<Markup>,
+    pub balance: Option<Html>,
     /// The hidden parameters that identify the subject. They are not input fields.
     pub keys: &'static [&'static str],
     /// The target of the "Cancel" link. Defaults to the start page.
@@ -32,7 +32,7 @@ pub struct SubjectDetails {
     /// An error in the fields that identify the subject.
     pub problem: Option<Problem>,
     /// A warning about input that is allowed but looks like a mistake.
-    pub warning: Option<Markup>,
+    pub warning: Option<Html>,
     pub suggestions: Suggestions,
 }
 
@@ -105,7 +105,7 @@ async fn look_up_subject(page: &PageContext, subject: Subject) -> PageResult<Sub
 
 /// Returns a warning if no player has the name in the form. The dealer has no list of players, so this looks for a
 /// wallet, which every player has.
-async fn unknown_name_warning(context: &PageContext) -> Option<Markup> {
+async fn unknown_name_warning(context: &PageContext) -> Option<Html> {
     let name = Some(context.param("name")).filter(|name| !name.is_empty())?;
     let request = pb::ListWalletsRequest { player_id: name.clone(), all_currencies: true, ..Default::default() };
     let is_player = call!(context, wallets.list_wallets(request)).is_ok_and(|page| !page.wallets.is_empty());

@@ -1,6 +1,6 @@
 //! Forms that move chips into and out of wallets.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::balance::refuse_amount;
 use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result};
@@ -212,7 +212,7 @@ async fn pay_to_player(page: &PageContext, kind: TransferType) -> PageResult {
 
 /// Names the player's suspensions in the confirmation of a payment from the house or the pool, which none of them
 /// prevents.
-pub async fn warn_of_suspension(page: &PageContext, form: &Form) -> Markup {
+pub async fn warn_of_suspension(page: &PageContext, form: &Form) -> Html {
     if !["PayFromHouse", "PayFromPool"].contains(&form.method) {
         return html! {};
     }

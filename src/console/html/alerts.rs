@@ -1,7 +1,7 @@
 //! The markup and data for `alerts.js`. On any page, that script notifies the visitor when it is their turn, and warns
 //! them about their token's expiry.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use super::format;
@@ -9,7 +9,7 @@ use crate::console::context::PageContext;
 use crate::pb;
 
 /// Renders the alert elements for the page footer.
-pub fn render(page: &PageContext) -> Markup {
+pub fn render(page: &PageContext) -> Html {
     let plays = !page.player().is_empty();
     html! {
         link rel="stylesheet" href="/assets/alerts.css";
@@ -63,7 +63,7 @@ pub fn own_turn_json(page: &PageContext, table: &pb::Table) -> Value {
     let turn = is_own_turn.then(|| {
         let name = format::table_name(&table.table_id, table.settings.as_ref());
         let link = html! { a href={ "/tables/" (table.table_id) } { "Your turn at " (format::text(&name)) } };
-        json!({ "id": format!("{}-{}", hand.hand_id, hand.seq), "link": link.0 })
+        json!({ "id": format!("{}-{}", hand.hand_id, hand.seq), "link": link.into_string() })
     });
     json!({ "turn": turn, "deck": { "handId": hand.hand_id, "root": hex::encode(&hand.deck_root), "isLate": is_late } })
 }

@@ -1,6 +1,6 @@
 //! Renders cards and low hands as HTML or text. A ten is always shown as "10".
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::pb;
 
@@ -9,7 +9,7 @@ pub const DOWN_CARD_INDICES: [usize; 3] = [0, 1, 6];
 
 /// Renders a player's cards. If the hand was shown, highlights the five cards that count, which may include the common
 /// card.
-pub fn render_hand(player: &pb::HandPlayer, common_card: &str) -> Markup {
+pub fn render_hand(player: &pb::HandPlayer, common_card: &str) -> Html {
     let is_shown = player.status() == pb::HandPlayerStatus::Shown && describe_low(player).is_some();
     let counts = |code: &str| is_shown && player.low_cards.iter().any(|card| card == code);
     html! {
@@ -23,11 +23,11 @@ pub fn render_hand(player: &pb::HandPlayer, common_card: &str) -> Markup {
 }
 
 /// Renders a card from its code, such as `Td`. Any other text renders as the back of a card.
-pub fn card(code: &str) -> Markup {
+pub fn card(code: &str) -> Html {
     render_card(code, false, false)
 }
 
-fn render_card(code: &str, is_down: bool, counts: bool) -> Markup {
+fn render_card(code: &str, is_down: bool, counts: bool) -> Html {
     let Some((face, suit, sign)) = parse_card(code) else {
         return html! { span.card.back.down role="img" aria-label="hidden card" {} };
     };

@@ -1,6 +1,6 @@
 //! Renders SVG charts. The charts stretch to any width, which would distort SVG text, so their labels are HTML.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::format::number;
 
@@ -11,7 +11,7 @@ fn y_coordinate(value: i64, low: i64, high: i64) -> i128 {
 }
 
 /// Renders a bar chart from pairs of label and value.
-pub fn bar_chart(bars: &[(String, i64)]) -> Markup {
+pub fn bar_chart(bars: &[(String, i64)]) -> Html {
     let high = bars.iter().map(|bar| bar.1).max().unwrap_or_default();
     html! {
         ol.bars tabindex="0" {
@@ -29,7 +29,7 @@ pub fn bar_chart(bars: &[(String, i64)]) -> Markup {
 }
 
 /// Renders a line chart of the running total of `gains`, starting at 0.
-pub fn running_total_chart(gains: impl Iterator<Item = i64>, caption: &str) -> Markup {
+pub fn running_total_chart(gains: impl Iterator<Item = i64>, caption: &str) -> Html {
     let mut totals = vec![0];
     let mut total = 0_i64;
     for gain in gains {

@@ -1,12 +1,12 @@
 //! Draws piles of chips. A pile only suggests the size of an amount, so the figure always stands beside it as text.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 const CHIPS_PER_STACK: i64 = 5;
 const MAX_CHIPS: i64 = 20;
 
 /// Draws one chip for each half of a small bet, in stacks from left to right.
-pub fn pile(amount: i64, small_bet: i64) -> Markup {
+pub fn pile(amount: i64, small_bet: i64) -> Html {
     if amount <= 0 {
         return html! {};
     }

@@ -1,6 +1,6 @@
 //! Renders a poker table, for the live view and the replayer.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::format::{self, number};
 use super::last_actions::LastActions;
@@ -13,12 +13,7 @@ const POSITIONS: [&str; 9] = ["", "0", "04", "035", "0246", "02356", "013457", "
 
 /// Renders a live table, with the visitor's seat at the bottom. `own` is the visitor's player ID. A free seat is drawn
 /// only if `button` returns a button for it.
-pub fn render_table(
-    table: &pb::Table,
-    actions: &LastActions,
-    own: &str,
-    button: &dyn Fn(i32) -> Option<Markup>,
-) -> Markup {
+pub fn render_table(table: &pb::Table, actions: &LastActions, own: &str, button: &dyn Fn(i32) -> Option<Html>) -> Html {
     let hand = table.hand.as_ref();
     let dealt_in = hand.map_or(&[][..], |hand| &hand.players);
     let seat_count = table.settings.as_ref().map_or(0, |settings| settings.seat_count);
@@ -69,7 +64,7 @@ fn stays_on_screen(
 }
 
 /// Renders a hand with only the players who were dealt in.
-pub fn render_hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: bool) -> Markup {
+pub fn render_hand(hand: &pb::Hand, actions: &LastActions, own: &str, shows_id: bool) -> Html {
     let seats = hand.players.iter().take(8).map(|dealt| SeatView {
         number: dealt.seat,
         dealt: Some(dealt),
@@ -103,7 +98,7 @@ struct SeatView<'a> {
     is_live: bool,
     /// `None` if no clock is running, as during a lapse of the lease.
     time_to_act_ms: Option<i64>,
-    button: Option<Markup>,
+    button: Option<Html>,
 }
 
 impl SeatView<'_> {
@@ -136,8 +131,8 @@ fn render_felt(
     hand: Option<&pb::Hand>,
     actions: &LastActions,
     own: &str,
-    middle: &Markup,
-) -> Markup {
+    middle: &Html,
+) -> Html {
     let bottom = seats.iter().position(|seat| seat.occupant_id_name_chips().is_some_and(|(id, ..)| id == own));
     let positions = POSITIONS[seats.len()].chars().cycle().skip(seats.len() - bottom.unwrap_or(0));
 
@@ -151,7 +146,7 @@ fn render_felt(
     }
 }
 
-fn render_table_centre(hand: &pb::Hand, own: &str) -> Markup {
+fn render_table_centre(hand: &pb::Hand, own: &str) -> Html {
     let stage = match hand.status() {
         HandStatus::Playing | HandStatus::Settled if has_showdown(hand) => "showdown",
         HandStatus::PlayedOut if has_showdown(hand) => "showdown, to be settled",
@@ -182,7 +177,7 @@ fn small_bet(hand: &pb::Hand) -> i64 {
     hand.stakes.unwrap_or_default().small_bet
 }
 
-fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &str) -> Markup {
+fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActions, own: &str) -> Html {
     let Some((id, name, stack)) = seat.occupant_id_name_chips() else {
         return seat.button.clone().unwrap_or_default();
     };
@@ -225,7 +220,7 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
     }
 }
 
-fn render_visible_cards(seat: &SeatView<'_>, hand: Option<&pb::Hand>) -> Option<Markup> {
+fn render_visible_cards(seat: &SeatView<'_>, hand: Option<&pb::Hand>) -> Option<Html> {
     let dealt = seat.dealt?;
     // A live table hides folded cards, because players must remember them.
     if seat.is_live && dealt.status() == Status::Folded {
@@ -235,7 +230,7 @@ fn render_visible_cards(seat: &SeatView<'_>, hand: Option<&pb::Hand>) -> Option<
 }
 
 /// Renders the time left as text, and as a bar that `clocks.js` drains. The deadline identifies the turn.
-fn turn_timer(turn: &pb::Turn, time_to_act_ms: Option<i64>) -> Markup {
+fn turn_timer(turn: &pb::Turn, time_to_act_ms: Option<i64>) -> Html {
     let Some((left, time_to_act_ms)) = turn.time_left.zip(time_to_act_ms) else { return html! {} };
     let full_ms = time_to_act_ms + turn.time_bank.map_or(0, format::millis);
 
@@ -244,7 +239,7 @@ fn turn_timer(turn: &pb::Turn, time_to_act_ms: Option<i64>) -> Markup {
 
 /// Renders a countdown. The browser's clock may be wrong, so the page's script gets the remaining time (`data-ms`)
 /// instead of a deadline.
-pub fn countdown(left_ms: i64) -> Markup {
+pub fn countdown(left_ms: i64) -> Html {
     html! { span role="timer" data-ms=(left_ms.max(0)) { (format_clock(left_ms.max(0) / 1000)) } }
 }
 
@@ -257,7 +252,7 @@ pub fn format_clock(seconds: i64) -> String {
 }
 
 /// Renders a line such as `Level 1 ends in 9:59 · next 40/80, ante 8`, or nothing at a cash table.
-pub fn render_level(table: &pb::Table, now_us: i64) -> Markup {
+pub fn render_level(table: &pb::Table, now_us: i64) -> Html {
     let Some(settings) = &table.settings else { return html! {} };
     let Some((level, tournament)) = table.level.as_ref().zip(settings.tournament.as_ref()) else { return html! {} };
 

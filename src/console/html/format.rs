@@ -1,7 +1,7 @@
 //! Formats names, numbers, times and events for display.
 
 use jiff::Timestamp;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::cards;
 use crate::console::context::PageContext;
@@ -10,17 +10,17 @@ use crate::lists::actors;
 use crate::pb::{self, ActionType, GameEventType};
 
 /// Renders user-supplied text, isolated so that it cannot change the writing direction of the surrounding text.
-pub fn text(text: &str) -> Markup {
+pub fn text(text: &str) -> Html {
     html! { @if !text.is_empty() { bdi { (crate::text::escape_line(text)) } } }
 }
 
 /// Renders the display name, or the ID if the name is blank.
-pub fn name(display_name: &str, id: &str) -> Markup {
+pub fn name(display_name: &str, id: &str) -> Html {
     text(if display_name.trim().is_empty() { id } else { display_name })
 }
 
 /// Renders a message as a sentence. For a `Problem`, use [`super::errors::explain`].
-pub fn render_sentence(message: &str) -> Markup {
+pub fn render_sentence(message: &str) -> Html {
     text(&as_sentence(message))
 }
 
@@ -67,7 +67,7 @@ pub fn count_with_noun(how_many: i64, noun: &str) -> String {
 }
 
 /// Renders a gain or a loss with its sign.
-pub fn gain_or_loss(chips: i64) -> Markup {
+pub fn gain_or_loss(chips: i64) -> Html {
     html! { span.gain[chips > 0].loss[chips < 0] { @if chips > 0 { "+" } (number(chips)) } }
 }
 
@@ -75,7 +75,7 @@ pub fn currency_label(name: &str) -> &str {
     if name.is_empty() { DEFAULT_CURRENCY } else { name }
 }
 
-pub fn time(page: &PageContext, time: Option<prost_types::Timestamp>) -> Markup {
+pub fn time(page: &PageContext, time: Option<prost_types::Timestamp>) -> Html {
     let Some(time) = time.and_then(|time| Timestamp::from_second(time.seconds).ok()) else { return html! {} };
     let local = page.console.time_zone.to_datetime(time);
     html! { time datetime=(time) { (local.strftime("%Y-%m-%d %H:%M")) } }
@@ -128,7 +128,7 @@ pub fn append_player_ids(events: &mut [pb::GameEvent]) {
 }
 
 /// Renders an event as a line such as `Big C raises to 40`.
-pub fn render_event(event: &pb::GameEvent) -> Markup {
+pub fn render_event(event: &pb::GameEvent) -> Html {
     let line = format_event_text(event);
     match line.strip_prefix(&format!("Seat {} ", event.seat)) {
         Some(rest) => html! { b { (name(&event.display_name, &event.player_id)) } " " (rest) },
@@ -169,7 +169,7 @@ pub const fn increases_wager(action: ActionType) -> bool {
 }
 
 /// Renders a note on who made a request, such as `by player ann`. Renders nothing if the dealer withheld the actor.
-pub fn actor_note(actor: Option<&pb::Actor>) -> Markup {
+pub fn actor_note(actor: Option<&pb::Actor>) -> Html {
     html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe_actor(actor))) } } }
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::chips;
 use super::format::{self, number};
@@ -42,7 +42,7 @@ impl LastActions {
     }
 
     /// Renders the player's last action. If it is unknown, shows only the amount of the bet.
-    pub fn label(&self, player: &pb::HandPlayer, is_playing: bool, small_bet: i64) -> Markup {
+    pub fn label(&self, player: &pb::HandPlayer, is_playing: bool, small_bet: i64) -> Html {
         // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };
         let pile = chips::pile(bet, small_bet);
@@ -66,7 +66,7 @@ impl LastActions {
     }
 }
 
-fn render_without_event(action: ActionType, bet: i64, pile: &Markup) -> Markup {
+fn render_without_event(action: ActionType, bet: i64, pile: &Html) -> Html {
     let label = match action {
         ActionType::Fold if bet == 0 => return html! {},
         ActionType::Fold => format!("In for {}", number(bet)),
@@ -78,7 +78,7 @@ fn render_without_event(action: ActionType, bet: i64, pile: &Markup) -> Markup {
     render_wager(action, bet, pile, &label)
 }
 
-fn render_wager(action: ActionType, bet: i64, pile: &Markup, label: &str) -> Markup {
+fn render_wager(action: ActionType, bet: i64, pile: &Html, label: &str) -> Html {
     html! { span.wager.bet[bet > 0].raises[format::increases_wager(action)] data-bet=(bet) { (pile) (label) } }
 }
 

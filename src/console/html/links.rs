@@ -1,26 +1,26 @@
 //! Renders links between pages. A link to a player, a table or a form is omitted if the visitor may not open it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::format;
 use crate::console::Console;
 use crate::console::context::PageContext;
 use crate::console::http::{encode_query, url};
 
-pub fn player(page: &PageContext, id: &str, currency: &str) -> Markup {
+pub fn player(page: &PageContext, id: &str, currency: &str) -> Html {
     player_at(page, id, &url("/player", &[("id", id), ("currency", page.link_to_currency(currency))]))
 }
 
 /// Renders a link that leaves it to the player's page to select one of their currencies.
-pub fn player_in_any_currency(page: &PageContext, id: &str) -> Markup {
+pub fn player_in_any_currency(page: &PageContext, id: &str) -> Html {
     player_at(page, id, &url("/player", &[("id", id)]))
 }
 
-fn player_at(page: &PageContext, id: &str, to: &str) -> Markup {
+fn player_at(page: &PageContext, id: &str, to: &str) -> Html {
     html! { @if page.may_see_player(id) { a href=(to) { (format::text(id)) } } @else { (format::text(id)) } }
 }
 
-pub fn table(page: &PageContext, id: &str, name: &str) -> Markup {
+pub fn table(page: &PageContext, id: &str, name: &str) -> Html {
     html! {
         @if page.may_call("GetTable") {
             a href={ "/tables/" (id) } { (format::text(name)) }
@@ -30,12 +30,12 @@ pub fn table(page: &PageContext, id: &str, name: &str) -> Markup {
     }
 }
 
-pub fn hand(id: &str, number: i32) -> Markup {
+pub fn hand(id: &str, number: i32) -> Html {
     html! { a.nowrap href={ "/hands/" (id) } { "Hand " (number) } }
 }
 
 /// Renders links to the example hands that support a suspicion.
-pub fn example_hands(ids: &[String]) -> Markup {
+pub fn example_hands(ids: &[String]) -> Html {
     html! {
         p.names {
             span.muted { "Look first at" }
@@ -45,7 +45,7 @@ pub fn example_hands(ids: &[String]) -> Markup {
 }
 
 /// Renders a button that opens a form prefilled with `values`, if the visitor may call `method`.
-pub fn form_button(page: &PageContext, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Markup {
+pub fn form_button(page: &PageContext, method: &str, form: &str, label: &str, values: &[(&str, &str)]) -> Html {
     html! { @if page.may_call(method) { a.button href=(url(&format!("/do/{form}"), values)) { (label) } } }
 }
 
@@ -57,7 +57,7 @@ pub fn verify_url(console: &Console) -> String {
 }
 
 /// Renders links to the first and next pages of a list. `name` is the parameter that holds the page token.
-pub fn pager(page: &PageContext, name: &str, next: &str) -> Markup {
+pub fn pager(page: &PageContext, name: &str, next: &str) -> Html {
     html! {
         @if page.params.has(name) || !next.is_empty() {
             p.buttons {
@@ -69,11 +69,11 @@ pub fn pager(page: &PageContext, name: &str, next: &str) -> Markup {
 }
 
 /// Renders a button that downloads a whole list as CSV.
-pub fn csv_button(list: &str, query: &[(&str, &str)]) -> Markup {
+pub fn csv_button(list: &str, query: &[(&str, &str)]) -> Html {
     html! { p.buttons.save { a.button href=(url(&format!("/{list}.csv"), query)) { "Download CSV" } } }
 }
 
 /// Renders a CSV download button that copies the parameters in `names` from the current page.
-pub fn csv_button_with_params(page: &PageContext, list: &str, names: &[&str]) -> Markup {
+pub fn csv_button_with_params(page: &PageContext, list: &str, names: &[&str]) -> Html {
     csv_button(list, &names.iter().map(|name| (*name, page.params.get_for_link(name))).collect::<Vec<_>>())
 }

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::format::{self, number};
 use super::{cards, links, widgets};
@@ -14,7 +14,7 @@ use crate::pb::{self, HandPlayerStatus as Status, HandStatus};
 const MAX_DETAILED_WINS: usize = 3;
 
 /// Renders the outcome of a hand, or nothing while the hand is being played.
-pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
+pub fn render(hand: &pb::Hand, shows_id: bool) -> Html {
     html! {
         @if hand.status() == HandStatus::Voided {
             p data-result=(hand.hand_number) { "Hand " (hand.hand_number) " was voided. All chips went back." }
@@ -30,7 +30,7 @@ pub fn render(hand: &pb::Hand, shows_id: bool) -> Markup {
 }
 
 /// Writes one sentence for each winner, with the largest win first. The winners of a single pot share a sentence.
-fn describe_wins(hand: &pb::Hand, shows_id: bool) -> Markup {
+fn describe_wins(hand: &pb::Hand, shows_id: bool) -> Html {
     let mut winners: Vec<_> = hand.players.iter().filter(|player| pots_won_by(hand, player).next().is_some()).collect();
     if hand.pots.len() == 1 {
         return html! { (describe_win(&winners, shows_id)) (describe_reason(&winners)) "." };
@@ -61,7 +61,7 @@ fn pots_won_by(hand: &pb::Hand, player: &pb::HandPlayer) -> impl Iterator<Item =
     (0..hand.pots.len()).filter(|index| hand.pots[*index].winners.iter().any(|share| share.seat == player.seat))
 }
 
-fn describe_win(winners: &[&pb::HandPlayer], shows_id: bool) -> Markup {
+fn describe_win(winners: &[&pb::HandPlayer], shows_id: bool) -> Html {
     html! {
         @for (place, winner) in winners.iter().enumerate() {
             @if place == 0 { " " } @else if place + 1 == winners.len() { " and " } @else { ", " }
@@ -75,14 +75,14 @@ fn describe_win(winners: &[&pb::HandPlayer], shows_id: bool) -> Markup {
     }
 }
 
-fn describe_reason(winners: &[&pb::HandPlayer]) -> Markup {
+fn describe_reason(winners: &[&pb::HandPlayer]) -> Html {
     // Use only hands that were shown, because the API sends a winner their own low even if they did not show it.
     let low = winners.iter().filter(|it| it.status() == Status::Shown).find_map(|it| cards::low_ranks(it));
     html! { @if let Some(low) = low { " with " b.low { (low) } } @else { ", because the others folded" } }
 }
 
 /// Renders each player's cards, low and result, as far as `hand` shows them.
-pub fn render_results(page: &PageContext, hand: &pb::Hand) -> Markup {
+pub fn render_results(page: &PageContext, hand: &pb::Hand) -> Html {
     let rows = hand.players.iter().map(|player| {
         let low = match (player.status(), cards::describe_low(player)) {
             (Status::Folded, _) => "Folded".to_owned(),

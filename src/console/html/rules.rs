@@ -1,6 +1,6 @@
 //! Explains the rules of Razz to new players.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{cards, format};
 use crate::pb::{self, ActionType};
@@ -9,7 +9,7 @@ use crate::pb::{self, ActionType};
 const DOOR_CARD_INDEX: usize = 2;
 const RANKS: &str = "A23456789TJQK";
 
-pub fn how_to_play() -> Markup {
+pub fn how_to_play() -> Html {
     html! {
         details id="how-to-play" {
             summary { "How to play" }
@@ -33,7 +33,7 @@ pub fn is_legal(turn: &pb::Turn, action: ActionType) -> bool {
 }
 
 /// Explains why the player to act must open the betting (R10 to R13). Returns `None` if no bring-in is due.
-pub fn explain_bring_in(hand: &pb::Hand, own: &str) -> Option<Markup> {
+pub fn explain_bring_in(hand: &pb::Hand, own: &str) -> Option<Html> {
     let turn = hand.turn.as_ref().filter(|turn| is_legal(turn, ActionType::BringIn))?;
     let opener = hand.players.iter().find(|player| player.seat == turn.seat)?;
 

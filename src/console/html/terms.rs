@@ -1,6 +1,6 @@
 //! Shows the terms on which a table is played.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use sha2::{Digest, Sha256};
 
 use super::format::group_digits;
@@ -14,7 +14,7 @@ pub fn rake_summary(settings: &pb::TableSettings) -> Option<String> {
 }
 
 /// Returns the terms that cost chips at a cash table, for the form with which a player buys in.
-pub fn costs(settings: &pb::TableSettings) -> Vec<(&'static str, Markup)> {
+pub fn costs(settings: &pb::TableSettings) -> Vec<(&'static str, Html)> {
     let terms = terms::list_terms(settings);
     let mut costs = Vec::new();
     for label in ["Stakes", "Ante", "Rake"] {
@@ -26,7 +26,7 @@ pub fn costs(settings: &pb::TableSettings) -> Vec<(&'static str, Markup)> {
 }
 
 /// Renders all terms. `terms.js` compares this list with the one that the player last saw.
-pub fn render_list(settings: &pb::TableSettings) -> Markup {
+pub fn render_list(settings: &pb::TableSettings) -> Html {
     html! {
         dl.facts {
             @for (name, value) in terms::list_levels(settings).into_iter().chain(terms::list_terms(settings)) {
@@ -38,7 +38,7 @@ pub fn render_list(settings: &pb::TableSettings) -> Markup {
 
 /// Returns a value that changes with the terms, so that a page with outdated terms cannot seat a player.
 pub fn fingerprint(settings: &pb::TableSettings) -> String {
-    hex::encode(&Sha256::digest(render_list(settings).0)[..8])
+    hex::encode(&Sha256::digest(render_list(settings).into_string())[..8])
 }
 
 /// Checks the fingerprint in a form, if it has one.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures_util::stream::unfold;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::lobby::TableNames;
@@ -45,7 +45,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, "Audit", &content))
 }
 
-async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
+async fn render_deck_openings(context: &PageContext) -> PageResult<Html> {
     let request =
         pb::ListDeckOpeningsRequest { page_size: 25, page_token: context.param("opened-decks"), ..Default::default() };
     let page = call!(context, audits.list_deck_openings(request))?;
@@ -82,7 +82,7 @@ async fn render_deck_openings(context: &PageContext) -> PageResult<Markup> {
 /// Runs `Reconcile`, and streams JSON lines with its progress and finally its outcome.
 pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
     const CONTENT_TYPE: &str = "application/x-ndjson";
-    let outcome_line = |outcome: Markup| format!("{}\n", json!({ "outcome": outcome.0 }));
+    let outcome_line = |outcome: Html| format!("{}\n", json!({ "outcome": outcome.into_string() }));
 
     let request = pb::ReconcileRequest { check_decks: page.params.has("decks"), ..Default::default() };
     let stream = match call!(page, audits.reconcile(request)) {
@@ -110,7 +110,7 @@ pub async fn stream_reconciliation(page: &Arc<PageContext>) -> PageResult {
             let verdict = Verdict::new(&summary, page.params.has("decks"), signature);
             let outcome = render_outcome(&page, &verdict, &summary, &findings, &warnings, &message.not_checked);
             let csv = write_csv(&verdict, &summary, &findings, &warnings, &message.not_checked);
-            return Some((format!("{}\n", json!({ "outcome": outcome.0, "csv": csv })), None));
+            return Some((format!("{}\n", json!({ "outcome": outcome.into_string(), "csv": csv })), None));
         }
 
         let progress = json!({ "checked": message.records_checked, "total": message.records_total });
@@ -227,7 +227,7 @@ fn render_outcome(
     findings: &[pb::Finding],
     warnings: &[String],
     not_checked: &[String],
-) -> Markup {
+) -> Html {
     let coverage = summary.coverage.unwrap_or_default();
     html! {
         p.notice.good[verdict.has_passed].bad[!verdict.has_passed] { b { (verdict.result) " " } (verdict.scope) }

@@ -1,6 +1,6 @@
 //! The books of a period, and the statement of a player.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{days, filter, player};
 use crate::console::context::PageContext;
@@ -80,7 +80,7 @@ pub fn statement_request(page: &PageContext) -> PageResult<pb::GetStatementReque
     Ok(pb::GetStatementRequest { start_time, end_time, currency, by_day, time_zone, page_size, page_token, player_id })
 }
 
-async fn render_books(page: &PageContext) -> PageResult<Markup> {
+async fn render_books(page: &PageContext) -> PageResult<Html> {
     let report = call!(page, reports.get_period_books(books_request(page)?))?;
 
     let total = report.total.unwrap_or_default();
@@ -133,7 +133,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-async fn render_statement(page: &PageContext) -> PageResult<Markup> {
+async fn render_statement(page: &PageContext) -> PageResult<Html> {
     let report = call!(page, reports.get_statement(statement_request(page)?))?;
 
     let total = report.total.unwrap_or_default();
@@ -175,7 +175,7 @@ fn find_rare_columns<'a, R>(columns: &'a [Column<R>], total: &R) -> Vec<&'a Colu
     columns.iter().filter(is_payment).filter(|column| !(column.cell)(total).is_blank()).collect()
 }
 
-fn render_cells<R>(columns: &[&Column<R>], row: &R) -> Vec<(&'static str, Markup)> {
+fn render_cells<R>(columns: &[&Column<R>], row: &R) -> Vec<(&'static str, Html)> {
     let render = |column: &&Column<R>| match (column.cell)(row) {
         Cell::Integer(chips) => Some((column.heading?, amount(chips))),
         _ => None,
@@ -184,7 +184,7 @@ fn render_cells<R>(columns: &[&Column<R>], row: &R) -> Vec<(&'static str, Markup
 }
 
 /// Renders a row for each day. All days have the same figures.
-fn render_days<'a>(days: impl Iterator<Item = (&'a str, Vec<(&'static str, Markup)>)>) -> Markup {
+fn render_days<'a>(days: impl Iterator<Item = (&'a str, Vec<(&'static str, Html)>)>) -> Html {
     let (mut headings, mut rows) = (Vec::new(), Vec::new());
     for (day, figures) in days {
         let (names, cells): (Vec<_>, Vec<_>) = figures.into_iter().unzip();
@@ -196,11 +196,11 @@ fn render_days<'a>(days: impl Iterator<Item = (&'a str, Vec<(&'static str, Marku
 }
 
 /// Replaces a report whose figures are all zero.
-fn render_no_chips(page: &PageContext, notices: &Markup, note: &str) -> Markup {
+fn render_no_chips(page: &PageContext, notices: &Html, note: &str) -> Html {
     html! { (notices) p.empty { "There were no chips" (page.in_currency()) " in this period." } p.muted { (note) } }
 }
 
-fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool, is_standby_behind: bool) -> Markup {
+fn render_notices(coverage: Option<pb::ReportCoverage>, is_provisional: bool, is_standby_behind: bool) -> Html {
     html! {
         (widgets::coverage_warning(coverage))
         @if is_standby_behind { p.notice.warn { (STANDBY_NOTE) } }

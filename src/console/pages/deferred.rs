@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::time::timeout;
 
 use crate::console::context::PageContext;
@@ -12,7 +12,7 @@ const REPORT_WAIT: Duration = Duration::from_millis(500);
 
 /// Renders `reports` if they are quick. Otherwise it renders a link to the same page with the parameter `wait`, from
 /// which a script then loads them. A page can have only one such part.
-pub async fn render_reports(page: &PageContext, reports: impl Future<Output = Markup>) -> Markup {
+pub async fn render_reports(page: &PageContext, reports: impl Future<Output = Html>) -> Html {
     let reports = if page.params.has("wait") { Ok(reports.await) } else { timeout(REPORT_WAIT, reports).await };
 
     html! {

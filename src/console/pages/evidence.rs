@@ -1,6 +1,6 @@
 //! Verifies a hand's evidence and renders the verdict. The checks are the same as in `razz-dealer verify`.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::downloads::{self, EXPORTS};
 use crate::console::context::PageContext;
@@ -99,12 +99,12 @@ impl Verdict {
         }
     }
 
-    pub fn badge(&self) -> Markup {
+    pub fn badge(&self) -> Html {
         let (class, title) = self.class_and_title();
         html! { a.button.(class) id="verdict" href="#evidence" { (title) } }
     }
 
-    pub fn render_details(&self, page: &PageContext, hand: &pb::Hand) -> Markup {
+    pub fn render_details(&self, page: &PageContext, hand: &pb::Hand) -> Html {
         let (class, title) = self.class_and_title();
         let why = match self {
             Verdict::Proved { claim, .. } => *claim,

@@ -1,6 +1,6 @@
 //! The filter form above a list, which reloads the page with new query parameters.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{days, typos};
 use crate::console::context::PageContext;
@@ -9,7 +9,7 @@ use crate::console::http;
 use crate::console::suggestions::Suggestions;
 
 /// Renders the filter form. Each entry of `fields` is a parameter name and its label.
-pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: &[&str]) -> Markup {
+pub async fn render(page: &PageContext, fields: &[(&str, &str)], hidden_params: &[&str]) -> Html {
     let has_player = fields.iter().any(|(name, _)| is_player(name));
     let suggestions = if has_player { Suggestions::load(page).await } else { Suggestions::default() };
 
@@ -51,7 +51,7 @@ fn input_type(name: &str, value: &str) -> &'static str {
     }
 }
 
-fn render_currency_list(page: &PageContext, label: &str) -> Markup {
+fn render_currency_list(page: &PageContext, label: &str) -> Html {
     let mut names: Vec<_> = page.currencies.names.iter().map(|name| format::currency_label(name)).collect();
     if !names.contains(&page.currency()) {
         names.push(page.currency());
@@ -72,7 +72,7 @@ fn render_currency_list(page: &PageContext, label: &str) -> Markup {
 
 /// Renders a link for each usual period. The links keep the filter's other parameters, but no page token, and a time of
 /// day only for a single day.
-fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
+fn render_period_links(page: &PageContext, names: &[&str]) -> Html {
     let others = names.iter().filter(|name| !is_day(name)).map(|name| (*name, page.params.get_for_link(name)));
     let others: Vec<_> = others.collect();
 
@@ -89,7 +89,7 @@ fn render_period_links(page: &PageContext, names: &[&str]) -> Markup {
 }
 
 /// Says what the figures below cover. The fields cannot, because they also show what was typed but not sent.
-fn render_scope(page: &PageContext) -> Markup {
+fn render_scope(page: &PageContext) -> Html {
     // A page without a list of currencies shows all of them, or that of one table.
     let has_one_currency = !page.currencies.names.is_empty() || page.currencies.is_partial || page.path == "/results";
 

@@ -1,6 +1,6 @@
 //! The page of a hand: the replayer, the showdown and the pots.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::evidence;
 use crate::console::context::PageContext;
@@ -79,7 +79,7 @@ pub async fn serve_frames(page: &PageContext, id: &str) -> PageResult {
     let first = current_step(page, &steps) / FRAMES_PER_FETCH * FRAMES_PER_FETCH;
     let frames = (first..steps.len())
         .take(FRAMES_PER_FETCH)
-        .map(|index| (index, render_frame(page, &hand, &steps, index, settings.self_service).0));
+        .map(|index| (index, render_frame(page, &hand, &steps, index, settings.self_service).into_string()));
     Ok(http::file_response("application/json", serde_json::json!(frames.collect::<Vec<_>>()).to_string()))
 }
 
@@ -89,7 +89,7 @@ fn current_step(page: &PageContext, steps: &[Step<'_>]) -> usize {
     page.params.get("step").parse::<usize>().unwrap_or(1 + usize::from(is_cut)).min(steps.len().saturating_sub(1))
 }
 
-fn render_frame(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], index: usize, shows_id: bool) -> Markup {
+fn render_frame(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], index: usize, shows_id: bool) -> Html {
     let actions = LastActions::from_events(steps.iter().take(index + 1).flat_map(|step| step.events));
     html! {
         (felt::render_hand(&hand_after_step(hand, steps, index), &actions, page.player(), shows_id))
@@ -97,7 +97,7 @@ fn render_frame(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], index: 
     }
 }
 
-fn step_caption(step: &Step<'_>) -> Markup {
+fn step_caption(step: &Step<'_>) -> Html {
     html! {
         span {
             (format::render_event(step.event))
@@ -109,7 +109,7 @@ fn step_caption(step: &Step<'_>) -> Markup {
     }
 }
 
-fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], shows_id: bool) -> Markup {
+fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], shows_id: bool) -> Html {
     let current = current_step(page, steps);
     let is_street = |step: &Step<'_>| step.event.r#type() == Type::StreetDealt;
     let street_starts: Vec<_> =
@@ -153,7 +153,7 @@ fn render_replayer(page: &PageContext, hand: &pb::Hand, steps: &[Step<'_>], show
     }
 }
 
-fn render_pots(hand: &pb::Hand) -> Markup {
+fn render_pots(hand: &pb::Hand) -> Html {
     html! {
         @for (index, (pot, put_in)) in hand.pots.iter().zip(pot_contributions(hand)).enumerate() {
             (panel(&format::pot_name(index, hand.pots.len()), Ok(render_pot(hand, pot, &put_in))))
@@ -161,7 +161,7 @@ fn render_pots(hand: &pb::Hand) -> Markup {
     }
 }
 
-fn render_pot(hand: &pb::Hand, pot: &pb::Pot, put_in: &[i64]) -> Markup {
+fn render_pot(hand: &pb::Hand, pot: &pb::Pot, put_in: &[i64]) -> Html {
     let contributors = hand.players.iter().zip(put_in).filter(|(_, chips)| **chips > 0);
     let rows = contributors.map(|(player, chips)| {
         let won = pot.winners.iter().find(|winner| winner.seat == player.seat);

@@ -1,6 +1,6 @@
 //! Lists of hands.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::downloads::{self, EXPORTS};
 use super::lobby::TableNames;
@@ -39,7 +39,7 @@ pub fn parse_filter(page: &PageContext) -> PageResult<pb::HandFilter> {
 
 /// Renders a list of hands. The last column is the player's result if the list is for one player, and the rake
 /// otherwise.
-pub async fn render_list(context: &PageContext, filter: pb::HandFilter, page_size: i32) -> PageResult<Markup> {
+pub async fn render_list(context: &PageContext, filter: pb::HandFilter, page_size: i32) -> PageResult<Html> {
     let player = if filter.player_id.is_empty() { &context.caller.player_id } else { &filter.player_id }.clone();
     let request = pb::ListHandsRequest { filter: Some(filter), page_size, page_token: context.param("hands") };
     let page = call!(context, histories.list_hands(request))?;
@@ -89,7 +89,7 @@ pub async fn render_list(context: &PageContext, filter: pb::HandFilter, page_siz
     })
 }
 
-fn render_winners(hand: &pb::HandSummary) -> Markup {
+fn render_winners(hand: &pb::HandSummary) -> Html {
     let winners = hand.players.iter().filter(|player| player.won > 0);
     match hand.status() {
         HandStatus::Settled => {

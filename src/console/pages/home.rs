@@ -1,6 +1,6 @@
 //! A player's home page, which shows their balance and their tables.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::table::buy_in;
 use super::{lobby, room, staff};
@@ -115,7 +115,7 @@ fn can_join(table: &pb::TableSummary) -> bool {
 
 /// Renders the player's balances. Empty wallets in named currencies are omitted, because each past tournament leaves
 /// one behind. They still appear on the account page.
-fn render_balances(wallets: &[pb::Wallet]) -> Markup {
+fn render_balances(wallets: &[pb::Wallet]) -> Html {
     let shown: Vec<_> = wallets.iter().filter(|wallet| wallet.currency.is_empty() || wallet.balance > 0).collect();
     html! {
         dl.figures id="balance" {
@@ -130,7 +130,7 @@ fn render_balances(wallets: &[pb::Wallet]) -> Markup {
     }
 }
 
-async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallets: &[pb::Wallet]) -> Markup {
+async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallets: &[pb::Wallet]) -> Html {
     let settings = table.settings.clone().unwrap_or_default();
     let path = format!("/tables/{}", table.table_id);
     let balance = wallets.iter().find(|wallet| wallet.currency == settings.currency).map_or(0, |wallet| wallet.balance);

@@ -6,7 +6,7 @@ use axum::response::IntoResponse;
 use hyper::StatusCode;
 use hyper::header::SET_COOKIE;
 use hyper::http::request::Parts;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::client::{Problem, ProblemKind};
 use crate::console::html::{errors, format};
@@ -65,11 +65,11 @@ async fn current_caller(console: &Console, request: &Parts) -> PageResult<Option
     }
 }
 
-fn panel_response(content: &Markup) -> Response {
+fn panel_response(content: &Html) -> Response {
     http::html_response(html! { section.panel.narrow role="alert" { (content) } })
 }
 
-fn switch_user_prompt(current: &str, invited: &str) -> Markup {
+fn switch_user_prompt(current: &str, invited: &str) -> Html {
     let current = format::text(current);
     let invited = format::text(invited);
     html! {
@@ -80,7 +80,7 @@ fn switch_user_prompt(current: &str, invited: &str) -> Markup {
     }
 }
 
-fn broken_link_notice() -> Markup {
+fn broken_link_notice() -> Html {
     html! {
         h1 { "This link does not work" }
         p { "It may be cut off. Scan the code again, or copy the whole link." }
@@ -88,7 +88,7 @@ fn broken_link_notice() -> Markup {
     }
 }
 
-fn render_error(problem: &Problem) -> Markup {
+fn render_error(problem: &Problem) -> Html {
     let cause = problem.metadata_value("cause").unwrap_or_default();
     html! {
         @if problem.kind == ProblemKind::Failed {

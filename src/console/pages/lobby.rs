@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::console::context::PageContext;
 use crate::console::html::{format, links, terms, widgets};
@@ -21,7 +21,7 @@ impl TableNames {
         TableNames(names)
     }
 
-    pub fn link(&self, page: &PageContext, id: &str) -> Markup {
+    pub fn link(&self, page: &PageContext, id: &str) -> Html {
         let display_name = self.0.get(id).cloned().unwrap_or_default();
         let settings = pb::TableSettings { display_name, ..Default::default() };
         html! { @if !id.is_empty() { (links::table(page, id, &format::table_name(id, Some(&settings)))) } }
@@ -47,7 +47,7 @@ pub fn list_tables_request(page: &PageContext) -> pb::ListTablesRequest {
 }
 
 /// Renders a table's name as a link, followed by tags such as "private" and "closed".
-pub fn table_title(page: &PageContext, table: &pb::TableSummary) -> Markup {
+pub fn table_title(page: &PageContext, table: &pb::TableSummary) -> Html {
     let settings = table.settings.as_ref();
     html! {
         b { (links::table(page, &table.table_id, &format::table_name(&table.table_id, settings))) }
@@ -57,7 +57,7 @@ pub fn table_title(page: &PageContext, table: &pb::TableSummary) -> Markup {
     }
 }
 
-pub fn render_list(page: &PageContext, tables: &[pb::TableSummary], none: &str) -> Markup {
+pub fn render_list(page: &PageContext, tables: &[pb::TableSummary], none: &str) -> Html {
     let rows = tables.iter().map(|table| {
         let settings = table.settings.clone().unwrap_or_default();
         [

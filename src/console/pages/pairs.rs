@@ -1,6 +1,6 @@
 //! The report on a pair of players, and the list of suspicious pairs.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::lobby::TableNames;
 use super::{days, filter, quick_losses};
@@ -32,7 +32,7 @@ pub async fn pair_page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, "Two players", &content))
 }
 
-async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
+async fn render_shared_hands(page: &PageContext) -> PageResult<Html> {
     let request = pair_report_request(page)?;
     let report = call!(page, reports.get_pair_report(request))?;
     let names = TableNames::load(page, report.hands.iter().map(|it| it.table_id.clone()).collect()).await;
@@ -59,7 +59,7 @@ async fn render_shared_hands(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Markup {
+fn render_summary(page: &PageContext, pair: &pb::PlayerPair) -> Html {
     let one = &pair.player_id;
     let other = &pair.other_player_id;
     let currency = page.params.get("currency");
@@ -93,7 +93,7 @@ pub async fn suspicious_pairs_page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, "Suspicious pairs", &content))
 }
 
-async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
+async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Html> {
     let request = suspicious_pairs_request(page)?;
     let report = call!(page, reports.list_suspicious_pairs(request))?;
 
@@ -122,7 +122,7 @@ async fn render_suspicious_pairs(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-fn render_suspicion(suspicion: &pb::Suspicion) -> Markup {
+fn render_suspicion(suspicion: &pb::Suspicion) -> Html {
     let kind = match suspicion.r#type() {
         pb::SuspicionType::ChipDumping => "Chip dumping",
         pb::SuspicionType::SoftPlay => "Soft play",

@@ -1,6 +1,6 @@
 //! The list of the room's deposits and withdrawals, in all currencies.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{days, filter};
 use crate::client::Pager;
@@ -62,7 +62,7 @@ async fn read_page(page: &PageContext) -> PageResult<pb::ListPaymentsResponse> {
     Ok(list)
 }
 
-async fn render_list(page: &PageContext) -> PageResult<Markup> {
+async fn render_list(page: &PageContext) -> PageResult<Html> {
     let list = read_page(page).await?;
 
     let rows = list.payments.iter().map(|payment| {

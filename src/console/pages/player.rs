@@ -1,6 +1,6 @@
 //! The page of a player: wallets, sessions, transfers and hands.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::lobby::TableNames;
 use super::{deferred, hands, room, staff, typos, wallets};
@@ -101,7 +101,7 @@ fn wallet_query(page: &PageContext) -> [(&str, &str); 2] {
     [("id", shown_player_id(page)), ("currency", page.currency())]
 }
 
-async fn render_sessions(context: &PageContext) -> PageResult<Markup> {
+async fn render_sessions(context: &PageContext) -> PageResult<Html> {
     let request = sessions_request(context);
     let page = call!(context, reports.list_sessions(request))?;
     let names = TableNames::load(context, page.sessions.iter().map(|it| it.table_id.clone()).collect()).await;
@@ -142,7 +142,7 @@ async fn render_sessions(context: &PageContext) -> PageResult<Markup> {
     })
 }
 
-async fn render_transfers(context: &PageContext) -> PageResult<Markup> {
+async fn render_transfers(context: &PageContext) -> PageResult<Html> {
     let request = transfers_request(context);
     let page = call!(context, wallets.list_transfers(request))?;
     let names = TableNames::load(context, page.transfers.iter().map(|it| it.table_id.clone()).collect()).await;

@@ -1,6 +1,6 @@
 //! The quick losses report, which is a panel on the suspicious pairs page.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::days;
 use crate::console::context::PageContext;
@@ -9,7 +9,7 @@ use crate::console::html::{format, links};
 use crate::console::http::{PageResult, url};
 use crate::pb;
 
-pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
+pub async fn render_list(page: &PageContext) -> PageResult<Html> {
     let request = quick_losses_request(page)?;
     let report = call!(page, reports.list_quick_losses(request))?;
 
@@ -29,7 +29,7 @@ pub async fn render_list(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Markup {
+fn render_loss(page: &PageContext, loss: &pb::QuickLoss) -> Html {
     let player = |id: &str| links::player(page, id, page.params.get("currency"));
     let [from, to, currency] = ["from", "to", "currency"].map(|name| (name, page.params.get_for_link(name)));
 

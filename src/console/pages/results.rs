@@ -1,6 +1,6 @@
 //! The report of all players' results, as a page and as CSV.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{days, filter};
 use crate::console::context::PageContext;
@@ -32,7 +32,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, "Results", &content))
 }
 
-async fn table_link(page: &PageContext) -> PageResult<Markup> {
+async fn table_link(page: &PageContext) -> PageResult<Html> {
     let request = pb::GetTableRequest { table_id: page.param("table"), ..Default::default() };
     let table = call!(page, tables.get_table(request))?.table.unwrap_or_default();
     Ok(links::table(page, &table.table_id, &format::table_name(&table.table_id, table.settings.as_ref())))
@@ -52,7 +52,7 @@ pub fn list_results_request(page: &PageContext) -> PageResult<pb::ListResultsReq
     })
 }
 
-async fn render_list(page: &PageContext) -> PageResult<Markup> {
+async fn render_list(page: &PageContext) -> PageResult<Html> {
     let report = call!(page, reports.list_results(list_results_request(page)?))?;
 
     let row = |row: &pb::PlayerResult| {

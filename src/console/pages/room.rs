@@ -2,7 +2,7 @@
 //! page in `home` instead.
 
 use jiff::civil::Date;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::table::buy_in;
 use super::{days, deferred, filter, home, lobby, staff};
@@ -43,7 +43,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, "The room", &content))
 }
 
-pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
+pub async fn render_tables(context: &PageContext) -> PageResult<Html> {
     let page = call!(context, tables.list_tables(lobby::list_tables_request(context)))?;
     let list = html! {
         (widgets::damage_notices("table", &page.damaged_table_ids))
@@ -58,7 +58,7 @@ pub async fn render_tables(context: &PageContext) -> PageResult<Markup> {
     Ok(html! { @if context.is_demo() { (demo_banner(context, &page.tables).await) } (panel("Tables", Ok(list))) })
 }
 
-async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup {
+async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Html {
     let own_table = tables.iter().find(|table| table.player_ids.iter().any(|id| id == page.player()));
     let balance = buy_in::fetch_balance(page, "").await;
     let sit_down_button = if own_table.is_none() { first_sit_down_button(page, tables, balance).await } else { None };
@@ -84,11 +84,7 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Markup 
 }
 
 /// Renders the button for the first occupied table in the default currency at which the visitor can sit down.
-async fn first_sit_down_button(
-    page: &PageContext,
-    tables: &[pb::TableSummary],
-    balance: Option<i64>,
-) -> Option<Markup> {
+async fn first_sit_down_button(page: &PageContext, tables: &[pb::TableSummary], balance: Option<i64>) -> Option<Html> {
     for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
         let has_default_currency = table.settings.as_ref().is_some_and(|settings| settings.currency.is_empty());
         if has_default_currency && let Some(button) = buy_in::sit_down_button(page, table, balance).await {
@@ -108,7 +104,7 @@ pub fn rake_request(page: &PageContext) -> pb::GetRakeReportRequest {
     }
 }
 
-async fn render_figures(page: &PageContext) -> Markup {
+async fn render_figures(page: &PageContext) -> Html {
     html! {
         div.columns {
             @if page.may_call("GetRakeReport") { (panel("Rake", render_rake(page).await)) }
@@ -117,7 +113,7 @@ async fn render_figures(page: &PageContext) -> Markup {
     }
 }
 
-async fn render_rake(page: &PageContext) -> PageResult<Markup> {
+async fn render_rake(page: &PageContext) -> PageResult<Html> {
     let days = days::recent_days(page, CHART_DAYS);
     let request = pb::GetRakeReportRequest { start_time: days::start_of_day(page, days[0]), ..rake_request(page) };
     let report = call!(page, reports.get_rake_report(request))?;
@@ -136,7 +132,7 @@ async fn render_rake(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-fn render_currency_note(page: &PageContext) -> Markup {
+fn render_currency_note(page: &PageContext) -> Html {
     html! { @if !page.currency().is_empty() { p.muted { "The figures are" (page.in_currency()) "." } } }
 }
 
@@ -156,7 +152,7 @@ async fn fetch_books(page: &PageContext) -> PageResult<(pb::CurrencyBooks, Vec<(
     Ok((split_current_books(&currency, call!(page, reports.get_books(request))?).remove(0), differences))
 }
 
-async fn render_books(page: &PageContext) -> PageResult<Markup> {
+async fn render_books(page: &PageContext) -> PageResult<Html> {
     let (books, differences) = fetch_books(page).await?;
     let mut facts = vec![
         ("Deposits", books.deposits),
@@ -187,7 +183,7 @@ async fn render_books(page: &PageContext) -> PageResult<Markup> {
     })
 }
 
-pub async fn render_checkpoint(page: &PageContext) -> PageResult<Markup> {
+pub async fn render_checkpoint(page: &PageContext) -> PageResult<Html> {
     let newest = call!(page, log.get_checkpoint(pb::GetCheckpointRequest::default()))?;
     let keys = page.console.verifier_keys();
     let is_signed = newest.checkpoint.parse::<Checkpoint>().is_ok_and(|note| note.verify(keys).is_ok());

@@ -4,7 +4,7 @@ use axum::response::IntoResponse;
 use hyper::Method;
 use hyper::header::SET_COOKIE;
 use hyper::http::request::Parts;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::invitation;
 use crate::console::context::PageContext;
@@ -93,7 +93,7 @@ pub fn identify_visitor(page: &PageContext) -> Response {
     http::file_response("text/plain", alerts::visitor_key(page))
 }
 
-fn render_form(params: &Params, error: Option<&str>) -> Markup {
+fn render_form(params: &Params, error: Option<&str>) -> Html {
     html! {
         form.panel.narrow method="post" action="/sign-in" {
             h1 { "Sign in" }

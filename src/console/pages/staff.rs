@@ -1,6 +1,6 @@
 //! The staff records page, and the parts of other pages that show a suspension or a stop of play.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::filter;
 use super::lobby::TableNames;
@@ -79,7 +79,7 @@ fn render_row(
     names: &TableNames,
     record: &pb::StaffRecord,
     seizure: Option<pb::Transfer>,
-) -> [Markup; 7] {
+) -> [Html; 7] {
     let has_case = is_about_player(record) || record.kind() == Kind::ChipsSeized;
     [
         format::time(page, record.time),
@@ -123,7 +123,7 @@ fn kind_label(record: &pb::StaffRecord) -> &'static str {
     }
 }
 
-pub fn stop_or_resume_button(page: &PageContext) -> Markup {
+pub fn stop_or_resume_button(page: &PageContext) -> Html {
     if page.caller.play_stopped {
         links::form_button(page, "ResumePlay", "resume-play", "Resume play", &[])
     } else {
@@ -132,7 +132,7 @@ pub fn stop_or_resume_button(page: &PageContext) -> Markup {
 }
 
 /// Renders the notice that play is stopped. Only staff get a link to the reason.
-pub fn stop_notice(page: &PageContext) -> Markup {
+pub fn stop_notice(page: &PageContext) -> Html {
     html! {
         p.notice.warn role="status" {
             "Play is stopped until staff resume it. Open hands play on. "
@@ -144,7 +144,7 @@ pub fn stop_notice(page: &PageContext) -> Markup {
 }
 
 /// Renders the notice that the platform's lease has lapsed.
-pub fn lapse_notice(page: &PageContext) -> Markup {
+pub fn lapse_notice(page: &PageContext) -> Html {
     html! {
         p.notice.warn role="status" {
             "The platform has not renewed its lease since " (format::time(page, page.caller.lease_renew_time))
@@ -155,7 +155,7 @@ pub fn lapse_notice(page: &PageContext) -> Markup {
 }
 
 /// Renders whether and why a player is suspended, with links to the forms that change the suspension.
-pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageResult<Markup> {
+pub async fn render_suspension_status(page: &PageContext, player: &str) -> PageResult<Html> {
     let open = cases::list_open_cases(page, player).await?;
     let id = ("player_id", player);
     let currency = ("currency", page.currency());

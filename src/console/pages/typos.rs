@@ -4,7 +4,7 @@
 
 use jiff::Timestamp;
 use jiff::civil::Date;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::days::usual_periods;
 use crate::client::ProblemKind;
@@ -13,7 +13,7 @@ use crate::console::html::format;
 use crate::pb;
 
 /// Renders the warnings about those of the page's parameters that are in `names`.
-pub async fn render_warnings(page: &PageContext, names: &[&str]) -> Markup {
+pub async fn render_warnings(page: &PageContext, names: &[&str]) -> Html {
     let mut warnings = Vec::new();
 
     for &name in names {

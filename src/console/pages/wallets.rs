@@ -1,6 +1,6 @@
 //! Lists of wallets.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::filter;
 use crate::console::context::PageContext;
@@ -22,7 +22,7 @@ pub async fn page(page: &PageContext) -> PageResult {
     Ok(layout::render_page(page, "Players", &content))
 }
 
-pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest) -> PageResult<Markup> {
+pub async fn render_list(context: &PageContext, request: pb::ListWalletsRequest) -> PageResult<Html> {
     let request = pb::ListWalletsRequest { page_token: context.param("wallets"), ..request };
     let is_for_all_players = request.player_id.is_empty();
     let page = call!(context, wallets.list_wallets(request))?;

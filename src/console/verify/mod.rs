@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use maud::{Markup, html};
+use maud::{Html, html};
 use sha2::{Digest, Sha256};
 
 pub(super) const HTML: &str = "text/html; charset=utf-8";
@@ -59,7 +59,7 @@ static SERVED_PAGE: LazyLock<String> = LazyLock::new(|| {
     let head =
         r#"<link rel="stylesheet" href="/verify/page.css"><script type="module" src="/verify/page.js"></script>"#;
     let about_copy = r#"<a href="/check-a-hand.html" download>Download this page</a> to keep it and use it offline."#;
-    build_page(head, about_copy).replace("</body>", &format!("{}</body>", script_warning().0))
+    build_page(head, about_copy).replace("</body>", &format!("{}</body>", script_warning().into_string()))
 });
 
 static OFFLINE_PAGE: LazyLock<String> = LazyLock::new(|| {
@@ -89,7 +89,7 @@ fn build_page(head: &str, about_copy: &str) -> String {
 }
 
 /// Renders the warning that appears if a script fails or does not arrive. The console's pages use it too.
-pub(super) fn script_warning() -> Markup {
+pub(super) fn script_warning() -> Html {
     html! {
         p.bad id="not-loaded" aria-live="assertive" {
             "Part of this page did not load, so it may not update. Reload the page."

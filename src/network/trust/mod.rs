@@ -9,7 +9,7 @@ use rustls_native_certs::{load_certs_from_paths, load_native_certs};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 use tokio_rustls::rustls::RootCertStore;
-use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
+use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 pub(crate) use verifier::Verifier;
 
 use crate::os::input;
@@ -21,11 +21,10 @@ pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or 
 /// The system's CA bundle on macOS, which has no certificate directory.
 const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";
 
-/// Returns the cryptography of all TLS connections. It has no post-quantum key exchange, for which rustls needs
-/// aws-lc-rs. That would be a second library beside ring, which signs the log and verifies tokens.
-#[expect(deprecated, reason = "rustls deprecates ring only for the lack of post-quantum algorithms")]
+/// Returns the cryptography of all TLS connections. It is passed to each connection, because the process-wide provider
+/// belongs to the program that embeds this crate.
 pub fn crypto_provider() -> Arc<CryptoProvider> {
-    Arc::new(ring::default_provider())
+    Arc::new(aws_lc_rs::default_provider())
 }
 
 /// Returns the system's CAs, plus those in `SSL_CERT_FILE`, `SSL_CERT_DIR` and `CURL_CA_BUNDLE`. The system's CAs are

@@ -5,12 +5,12 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
+use aws_lc_rs::rand::SystemRandom;
+use aws_lc_rs::rsa::KeyPair;
+use aws_lc_rs::signature::{KeyPair as _, RSA_PKCS1_SHA256};
 use razz_dealer::internal::trust::crypto_provider;
 use razz_dealer::pb;
 use razz_dealer::pb::server_service_client::ServerServiceClient;
-use ring::rand::SystemRandom;
-use ring::rsa::{KeyPair, PublicKeyComponents};
-use ring::signature::RSA_PKCS1_SHA256;
 use serde_json::{Value, json};
 use support::command::{OutputWithTimeout, ServeProcess, command};
 use tempfile::TempDir;
@@ -35,13 +35,15 @@ impl RsaKey {
     }
 
     pub fn public_jwk(&self, id: &str) -> Value {
-        let PublicKeyComponents::<Vec<u8>> { n, e } = self.0.public().into();
+        // In the DER of a key with 2,048 bits, the modulus and the exponent have these places.
+        let der = self.0.public_key().as_ref();
+        let (n, e) = (&der[9..265], &der[267..]);
         json!({ "kty": "RSA", "use": "sig", "alg": "RS256", "kid": id, "n": base64(n), "e": base64(e) })
     }
 
     pub fn sign_token(&self, id: &str, claims: &Value) -> String {
         build_jwt(&json!({ "alg": "RS256", "typ": "JWT", "kid": id }), claims, |message| {
-            let mut signature = vec![0; self.0.public().modulus_len()];
+            let mut signature = vec![0; self.0.public_modulus_len()];
             self.0.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), message, &mut signature).expect("signed");
             signature
         })

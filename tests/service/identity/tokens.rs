@@ -3,6 +3,9 @@
 use std::fs;
 use std::time::Duration;
 
+use aws_lc_rs::rand::SystemRandom;
+use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
+use aws_lc_rs::{digest, hmac};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use razz_dealer::internal::client::{Client, reason};
@@ -11,9 +14,6 @@ use razz_dealer::internal::identity::{
     Caller, ClaimRules, Role, SigningKey, TokenError, TokenKeys, TokenRejection, TokenRules,
 };
 use razz_dealer::pb;
-use ring::rand::SystemRandom;
-use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
-use ring::{digest, hmac};
 use serde_json::{Value, json};
 use support::errors::assert_error;
 use support::wait::eventually_within;
@@ -174,7 +174,7 @@ const RS256_TOKEN: &str = "\
 fn es256_rs256_and_eddsa_tokens_are_accepted() {
     let random = SystemRandom::new();
     let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &random).expect("a key");
-    let pair = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref(), &random).expect("a key");
+    let pair = EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref()).expect("a key");
     // The public key is a byte for its format, followed by two coordinates of 32 bytes.
     let (x, y) = pair.public_key().as_ref()[1..].split_at(32);
     let set = json!({ "keys": [
@@ -225,7 +225,7 @@ fn keys_are_read_in_the_forms_that_providers_publish() {
     let random = SystemRandom::new();
     let new_pair = || {
         let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &random).expect("a key");
-        EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref(), &random).expect("a key")
+        EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, pkcs8.as_ref()).expect("a key")
     };
     let pair = std::iter::repeat_with(new_pair).find(|pair| pair.public_key().as_ref()[1] == 0).expect("a key");
     let (x, y) = pair.public_key().as_ref()[1..].split_at(32);

@@ -1,7 +1,7 @@
 //! Renders the HTML file of invitations. The file has no scripts and loads no external resources.
 
 use anyhow::Context;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 use url::Url;
 
@@ -23,7 +23,7 @@ pub fn render(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Str
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="content-security-policy" content="default-src 'none'; style-src 'unsafe-inline'";
                 title { "Invitations · Razz dealer" }
-                style { (PreEscaped(include_str!("page.css"))) }
+                style { (Html::from_already_escaped_const(include_str!("page.css"))) }
             }
             body {
                 header {
@@ -45,7 +45,7 @@ pub fn render(invitations: &[Invitation<'_>], until: &str) -> anyhow::Result<Str
     Ok(page.into_string())
 }
 
-fn render_invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Result<Markup> {
+fn render_invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> anyhow::Result<Html> {
     let code = render_qr_code(link)
         .with_context(|| format!("{name}'s link is too long for a QR code: invite fewer players"))?;
     let open = |label: &str| html! { a.open href=(link) target="_blank" rel="noreferrer" { (label) } };
@@ -69,7 +69,7 @@ fn render_invitation(Invitation { name, is_host, link }: &Invitation<'_>) -> any
 }
 
 /// Renders the link as an SVG QR code. Returns `None` if the link is too long.
-fn render_qr_code(link: &Url) -> Option<Markup> {
+fn render_qr_code(link: &Url) -> Option<Html> {
     // Low error correction is enough on a screen, and makes the squares of the QR code larger.
     let code = QrCode::encode_text(link.as_str(), QrCodeEcc::Low).ok()?;
     let size = code.size();

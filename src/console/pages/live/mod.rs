@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use futures_util::stream::{BoxStream, unfold};
 use futures_util::{StreamExt, TryStreamExt};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Map, Value, json};
 
 use super::table::buy_in::Funds;
@@ -97,13 +97,14 @@ impl SentState {
     /// previous content.
     fn record_changed_regions(
         &mut self,
-        regions: impl IntoIterator<Item = (&'static str, Markup)>,
+        regions: impl IntoIterator<Item = (&'static str, Html)>,
     ) -> Map<String, Value> {
         let mut changed = Map::new();
         for (id, content) in regions {
-            if !content.0.is_empty() && self.regions.get(id) != Some(&content.0) {
-                changed.insert(id.to_owned(), content.0.as_str().into());
-                self.regions.insert(id, content.0);
+            let content = content.into_string();
+            if !content.is_empty() && self.regions.get(id) != Some(&content) {
+                changed.insert(id.to_owned(), content.as_str().into());
+                self.regions.insert(id, content);
             }
         }
         changed
@@ -131,16 +132,16 @@ async fn build_update(
 
     let runout: Vec<String> = runout::snapshots_per_street(&table, current_events, page.player())
         .into_iter()
-        .map(|snapshot| render_felt(page, &snapshot, &sent.actions, &sent.funds).0)
+        .map(|snapshot| render_felt(page, &snapshot, &sent.actions, &sent.funds).into_string())
         .collect();
     let street_ms = runout::millis_per_street(&table, runout.len());
 
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds, &sent.missed_turn, own_tables);
 
     // If these events end the previous hand, fetch that hand to show its winners, because the table no longer has it.
-    if regions.winners.0.is_empty()
-        && is_behind
+    if is_behind
         && ends_previous_hand(&table, message.events_hand_number, &message.events)
+        && regions.winners.clone().into_string().is_empty()
     {
         regions.winners = render_outcome(&table, Box::pin(backfill::fetch_hand(page, events_hand_id)).await.as_ref());
     }
@@ -154,7 +155,8 @@ async fn build_update(
     let hand = table.hand.map(|hand| hand.hand_number);
     let resume = message.resume_token;
     json!({
-        "regions": changed, "events": events.0, "resume": resume, "hand": hand, "runout": runout, "streetMs": street_ms,
+        "regions": changed, "events": events.into_string(), "resume": resume, "hand": hand, "runout": runout,
+        "streetMs": street_ms,
     })
 }
 
@@ -167,7 +169,7 @@ fn ends_hand(event: &pb::GameEvent) -> bool {
     matches!(event.r#type(), Type::HandSettled | Type::HandVoided)
 }
 
-fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) -> Markup {
+fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) -> Html {
     let kind = event.r#type();
     let ended = table.hand.as_ref().filter(|hand| {
         ends_hand(event)

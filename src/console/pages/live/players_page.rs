@@ -22,5 +22,5 @@ pub async fn page(console: Arc<Console>, request: &Parts) -> Option<Response> {
     let begin = PageContext::new(console, request, token.as_deref(), Params::default());
     let page = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
     (!page.player().is_empty())
-        .then(|| http::file_response(verify::HTML, verify::page_with_footer(&alerts::render(&page).0)))
+        .then(|| http::file_response(verify::HTML, verify::page_with_footer(&alerts::render(&page).into_string())))
 }

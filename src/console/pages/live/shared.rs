@@ -194,7 +194,8 @@ impl SharedStream {
         let links = html! { @for table in own_tables.iter() { p { (own_seats::render_link(&self.context, table)) } } };
 
         encode_sse_event(&json!({
-            "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed, "links": links.0,
+            "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed,
+            "links": links.into_string(),
         }))
     }
 }

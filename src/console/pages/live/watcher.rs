@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::stream::{BoxStream, unfold};
 use futures_util::{StreamExt, TryStreamExt};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -119,9 +119,9 @@ impl TableWatcher {
 
     fn problem_update(&self, problem: &Problem, will_retry: bool) -> LiveUpdate {
         let notice = if will_retry {
-            json!({ "trouble": format::text(&errors::explain(problem)).0 })
+            json!({ "trouble": format::text(&errors::explain(problem)).into_string() })
         } else {
-            json!({ "end": self.render_access_lost(problem).0 })
+            json!({ "end": self.render_access_lost(problem).into_string() })
         };
         // Until a retry succeeds, the pages cannot tell whether it is the visitor's turn at this table.
         let seat = Some(json!({ "isUnknown": will_retry }));
@@ -130,7 +130,7 @@ impl TableWatcher {
 
     /// Renders the notice that replaces the table. A player who is moved away from a private table loses access too, so
     /// the page's script fills `#own-tables` from the status of the shared stream.
-    fn render_access_lost(&self, problem: &Problem) -> Markup {
+    fn render_access_lost(&self, problem: &Problem) -> Html {
         let last_hand = self.latest.as_ref().and_then(|table| table.hand.as_ref());
         let own_hand = last_hand.filter(|hand| self.context.plays_in(hand));
 
@@ -233,7 +233,7 @@ impl TableWatcher {
         update["rewind"] = rewind.into();
         if let Some(hand) = table.hand.as_ref().filter(|hand| !hand.deck_root.is_empty()) {
             let root = html! { "Deck root of hand " (hand.hand_number) ": " code { (hex::encode(&hand.deck_root)) } };
-            update["regions"]["deck-root"] = root.0.into();
+            update["regions"]["deck-root"] = root.into_string().into();
         }
 
         self.latest = Some(table);

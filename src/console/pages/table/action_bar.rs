@@ -1,6 +1,6 @@
 //! The action bar below a table, which shows what the visitor can currently do.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::buy_in::{Offer, OfferKind};
 use super::facts::{hand_in_progress, has_free_seat, has_live_cards, is_open, own_seat, paused_level};
@@ -21,7 +21,7 @@ pub fn render(
     offer: Option<&Offer>,
     other_table: Option<&pb::TableSummary>,
     has_timed_out: bool,
-) -> Markup {
+) -> Html {
     let own = own_seat(page, table);
     let hand = hand_in_progress(table);
     if let Some(hand) = hand
@@ -55,7 +55,7 @@ fn status_and_table_buttons(
     offer: Option<&Offer>,
     other_table: Option<&pb::TableSummary>,
     has_timed_out: bool,
-) -> Markup {
+) -> Html {
     let own = own_seat(page, table);
     // A player without chips is offered a buy-in instead of "Sit in", even one that they cannot afford.
     let must_buy_in_first = offer.is_some() && own.is_some_and(|own| own.chips <= 0);
@@ -136,7 +136,7 @@ fn are_mucked_cards_seen(table: &pb::Table) -> bool {
 
 /// Renders the buttons for the visitor's turn. Each kind of action has a fixed position, regardless of which other
 /// actions are legal.
-fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
+fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Html {
     let class = |action| match action {
         ActionType::Fold | ActionType::Muck => "quit",
         _ if format::increases_wager(action) => "primary raise",
@@ -173,7 +173,7 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Markup {
 
 /// Renders the buttons for choosing an action ahead of one's turn. They submit nothing themselves, and are handled by
 /// `advance.js`. The fold and call buttons are in the same positions as during the turn.
-fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer) -> Markup {
+fn pre_action_buttons(table: &pb::Table, hand: &pb::Hand, own: &pb::HandPlayer) -> Html {
     let to_call = (bet_to_match(hand) - own.bet).min(own.stack);
 
     html! {
@@ -266,7 +266,7 @@ fn too_few_players_text(table: &pb::Table) -> String {
     reason(away, "is sitting out", "are sitting out") + &broke + "A hand needs two players."
 }
 
-pub fn last_hand_link(page: &PageContext, table: &pb::Table) -> Markup {
+pub fn last_hand_link(page: &PageContext, table: &pb::Table) -> Html {
     html! {
         @if let Some(hand) = table.hand.as_ref().filter(|hand| hand.end_time.is_some() && page.plays_in(hand)) {
             span.muted { "Hand " (hand.hand_number) ": " } a href={ "/hands/" (hand.hand_id) } { "Replay and verify" }

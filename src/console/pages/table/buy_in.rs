@@ -1,6 +1,6 @@
 //! The self-service buttons for sitting down and rebuying, and the amounts that they suggest.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::facts::{hand_in_progress, has_free_seat, is_open, own_seat};
 use super::form;
@@ -68,7 +68,7 @@ pub struct Offer {
 
 impl Offer {
     /// Renders the offer's button, for use inside a [`form::render_action_form`].
-    pub fn button(&self) -> Markup {
+    pub fn button(&self) -> Html {
         let (name, label) =
             if self.kind == OfferKind::Seat { ("sit-down", "Sit down with") } else { ("rebuy", "Rebuy") };
         html! {
@@ -150,7 +150,7 @@ async fn fetch_recent_cash_out(page: &PageContext, table_id: &str, settings: &pb
 
 /// Renders a "Sit down with 1,000" button for a table in a list, if the visitor can sit down there. The button works
 /// without JavaScript, and leads to the table.
-pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balance: Option<i64>) -> Option<Markup> {
+pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balance: Option<i64>) -> Option<Html> {
     let settings = table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings))?;
     let has_room = i32::try_from(table.player_ids.len()).is_ok_and(|taken| taken < settings.seat_count);
     let is_seated = table.player_ids.iter().any(|id| id == page.player());

@@ -1,6 +1,6 @@
 //! The form behind each button at a table.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::console::context::PageContext;
 use crate::console::html::widgets::hidden_input;
@@ -17,7 +17,7 @@ pub fn request_id_prefix(page: &PageContext, table_id: &str) -> String {
 }
 
 /// Renders a form that posts to the table's handler of buttons.
-pub fn render_action_form(page: &PageContext, table: &pb::Table, content: &Markup) -> Markup {
+pub fn render_action_form(page: &PageContext, table: &pb::Table, content: &Html) -> Html {
     // The ID stays the same until the table changes, so that the form is not redrawn while the visitor taps it.
     let request_id = format!("{}-{}-{}", request_id_prefix(page, &table.table_id), table.seq, table.next_hand_number);
     html! {

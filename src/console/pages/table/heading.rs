@@ -1,14 +1,14 @@
 //! The name and the terms above a live table. A table's settings describe its next hand, so whatever may differ in the
 //! open hand is labelled "Next hand".
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::facts::{hand_in_progress, is_open};
 use crate::console::html::format::{self, number};
 use crate::console::html::terms;
 use crate::pb;
 
-pub fn render(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+pub fn render(table: &pb::Table, settings: &pb::TableSettings) -> Html {
     let hand = hand_in_progress(table);
     let stakes = hand.map_or_else(|| next_stakes(table), |hand| hand.stakes);
     let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
@@ -50,7 +50,7 @@ fn describe_stakes_in_play(table: &pb::Table, settings: &pb::TableSettings) -> S
     }
 }
 
-fn render_rake_and_changes(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+fn render_rake_and_changes(table: &pb::Table, settings: &pb::TableSettings) -> Html {
     let rake = terms::rake_summary(settings);
     let is_changed = changed_stakes(table).is_some() || table.terms_changed && rake.is_some();
 

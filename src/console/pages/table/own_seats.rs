@@ -1,6 +1,6 @@
 //! The visitor's own seats: the buttons for the one at this table, and the way to one at another table.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::facts::{has_live_cards, is_open, own_seat};
 use super::{form, heading};
@@ -10,7 +10,7 @@ use crate::console::http::PageResult;
 use crate::pb;
 
 /// Renders the buttons that stay on the first screen, away from the action bar.
-pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Markup {
+pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Html {
     let form =
         |name, label| form::render_action_form(page, table, &html! { button name="move" value=(name) { (label) } });
     let values = [("table_id", table.table_id.as_str()), ("player_id", page.player())];
@@ -54,7 +54,7 @@ pub async fn list_tables(page: &PageContext) -> PageResult<Vec<pb::TableSummary>
 }
 
 /// Renders the sentence that links to a table at which the visitor has a seat.
-pub fn render_link(page: &PageContext, table: &pb::TableSummary) -> Markup {
+pub fn render_link(page: &PageContext, table: &pb::TableSummary) -> Html {
     let name = format::table_name(&table.table_id, table.settings.as_ref());
     html! { "You have a seat at " (links::table(page, &table.table_id, &name)) "." }
 }

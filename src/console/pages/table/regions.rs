@@ -1,6 +1,6 @@
 //! The regions of a table's page, which its live stream renders again after each change.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::buy_in::{self, Funds, OfferKind};
 use super::facts::{hand_in_progress, has_free_seat, is_open, paused_level};
@@ -16,19 +16,19 @@ use crate::pb;
 
 /// The parts of the page that update with the table. If a region is empty, the page keeps its previous content.
 pub struct Regions {
-    pub winners: Markup,
-    pub title: Markup,
-    pub felt: Markup,
-    pub own_seat: Markup,
-    pub actions: Markup,
-    pub last_hand: Markup,
-    pub seats: Markup,
-    pub terms: Markup,
+    pub winners: Html,
+    pub title: Html,
+    pub felt: Html,
+    pub own_seat: Html,
+    pub actions: Html,
+    pub last_hand: Html,
+    pub seats: Html,
+    pub terms: Html,
 }
 
 impl Regions {
     /// Returns each region with the ID of its element.
-    pub fn with_ids(self) -> [(&'static str, Markup); 8] {
+    pub fn with_ids(self) -> [(&'static str, Html); 8] {
         let Regions { winners, title, felt, own_seat, actions, last_hand, seats, terms } = self;
         [
             ("winners", winners),
@@ -66,7 +66,7 @@ pub fn render_regions(
     }
 }
 
-fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Html {
     html! {
         @if table.terms_changed || heading::changed_stakes(table).is_some() {
             p.muted { "These terms apply from the next hand. The open hand keeps those with which it was dealt." }
@@ -75,12 +75,12 @@ fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Markup {
     }
 }
 
-pub fn render_outcome(table: &pb::Table, hand: Option<&pb::Hand>) -> Markup {
+pub fn render_outcome(table: &pb::Table, hand: Option<&pb::Hand>) -> Html {
     let shows_id = table.settings.as_ref().is_some_and(|settings| settings.self_service);
     hand.map_or_default(|hand| outcome::render(hand, shows_id))
 }
 
-pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions, funds: &Funds) -> Markup {
+pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions, funds: &Funds) -> Html {
     let offer = funds.current_offer(page, table);
     let free_seat = |seat: i32| {
         let amount = offer.as_ref().filter(|offer| offer.kind == OfferKind::Seat)?.amount;
@@ -98,7 +98,7 @@ pub fn render_felt(page: &PageContext, table: &pb::Table, actions: &LastActions,
     }
 }
 
-fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Html {
     let id = table.table_id.as_str();
     let level = table.level.as_ref();
     let is_stopped = table.play_stopped && is_open(table);
@@ -144,7 +144,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
     }
 }
 
-fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Markup {
+fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSettings) -> Html {
     let id = table.table_id.as_str();
     let is_staff = !page.has_role(Role::Player);
 
