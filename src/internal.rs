@@ -118,10 +118,6 @@ pub mod store {
         pub use crate::store::staff::*;
     }
 
-    pub mod suspension {
-        pub use crate::store::suspension::*;
-    }
-
     pub mod tournaments {
         pub use crate::store::tournaments::*;
     }

@@ -1,7 +1,7 @@
 //! The functions that start an audit, and their results.
 
 use super::checks;
-use super::checks::books::replayed::ReplayedBooks;
+use super::checks::books::ReplayedBooks;
 use super::context::{Extent, Findings, Inputs, Scope};
 use super::data::{AuditResult, AuditWarning, Baselines, Finding, Progress, Report};
 use super::run::run_audit;

@@ -15,8 +15,8 @@ mod replay;
 mod run;
 pub(crate) mod state;
 
-pub(crate) use checks::books::replayed::ReplayedBooks;
-pub(crate) use checks::decks::seeds::SEED_DAYS;
+pub(crate) use checks::books::ReplayedBooks;
+pub(crate) use checks::decks::contents::SEED_DAYS;
 pub(crate) use checks::schema::is_about_schema;
 pub(crate) use data::Coverage;
 pub use data::{AuditResult, AuditWarning, Finding, FindingLocation, Progress, WarningKind};

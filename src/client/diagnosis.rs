@@ -18,7 +18,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, ClientConfig, Error as TlsError};
 use tonic::{Code, Status};
 
-use super::health::AcceptAnyCertificate;
+use super::address::AcceptAnyCertificate;
 use super::{Address, Client, FailedCall, Tls, reason};
 use crate::network::trust::crypto_provider;
 use crate::pb;

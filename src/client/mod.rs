@@ -8,9 +8,7 @@ mod diagnosis;
 mod errors;
 mod follow;
 mod health;
-mod pager;
 mod pool;
-mod problem;
 mod request;
 mod view;
 
@@ -19,17 +17,18 @@ use std::time::Duration;
 
 pub use address::{Address, Tls};
 pub use bearer::Bearer;
-pub(crate) use calls::{Call, ListCall};
+pub(crate) use calls::{Call, ListCall, Pager};
 pub(crate) use currencies::RoomCurrencies;
 pub(crate) use diagnosis::{Diagnosis, as_failed_call, diagnose};
-pub(crate) use errors::{CallError, explain_connection_loss, is_connection_loss, is_unavailable, status_message};
+pub(crate) use errors::{
+    CallError, FailedCall, InvalidField, Problem, ProblemKind, explain_connection_loss, is_connection_loss,
+    is_unavailable, status_message,
+};
 pub(crate) use follow::{EventTimes, follow_times};
 use hyper_util::rt::TokioIo;
 pub(crate) use internal::*;
-pub(crate) use pager::Pager;
 pub(crate) use pool::{Lease, Pool};
-pub(crate) use problem::{InvalidField, Problem, ProblemKind};
-pub(crate) use request::{FailedCall, SuccessfulCall};
+pub(crate) use request::SuccessfulCall;
 use tokio::io::DuplexStream;
 pub(crate) use tonic::Status;
 use tonic::client::Grpc;

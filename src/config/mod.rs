@@ -1,23 +1,19 @@
 //! Command settings, read from command-line options, environment variables and a configuration file.
 
+mod connections;
 mod database_url;
 mod file;
-mod identity;
-mod limits;
-mod proxy;
 mod webhooks;
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
+pub(crate) use connections::parse_audience;
+pub use connections::{IdentityConfig, LimitsConfig, ProxyConfig, TlsConfig, TokenConfig};
 pub use database_url::{DatabaseUrl, DatabaseUrlError, PostgresUrl, without_password};
 pub(crate) use file::load_file;
 pub use file::{ConfigFileError, FileOption, read_file};
-pub(crate) use identity::parse_audience;
-pub use identity::{IdentityConfig, TlsConfig, TokenConfig};
-pub use limits::LimitsConfig;
-pub use proxy::ProxyConfig;
 use url::Url;
 pub use webhooks::WebhooksConfig;
 

@@ -12,11 +12,12 @@ use super::context::PageContext;
 use super::http::{self, PageResult, Params, Response};
 use super::pages::table::{self, play};
 use super::pages::{
-    audit, books, csv, downloads, hand, hands, live, neighbours, pairs, payments, player, results, room, search,
-    sign_in, staff, table_history, wallets,
+    audit, books, csv, downloads, hand, hands, home, live, pairs, payments, player, results, room, search, sign_in,
+    staff, table_history, wallets,
 };
 use super::{Console, assets, currencies, forms, guard, layout};
 use crate::client::{Problem, ProblemKind};
+use crate::identity::Role;
 use crate::telemetry;
 
 impl Console {
@@ -47,7 +48,7 @@ async fn authenticate_and_route(console: Arc<Console>, request: &Parts, body: Bo
     };
 
     match (is_post, path, assets::response_for(path)) {
-        (false, "/verify", Some(plain)) => Ok(live::players_page::page(console, request).await.unwrap_or(plain)),
+        (false, "/verify", Some(plain)) => Ok(live::players_page(console, request).await.unwrap_or(plain)),
         (false, _, Some(file)) => Ok(file),
         (false, "/sign-in", _) => Ok(sign_in::page(request, &params)),
         (true, "/sign-in", _) => Ok(sign_in::submit(&console, request, &params).await),
@@ -68,6 +69,7 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
 
     let segments: Vec<&str> = page.path.split('/').filter(|segment| !segment.is_empty()).collect();
     match (is_post, &segments[..]) {
+        (GET, []) if page.has_role(Role::Player) => home::page(page).boxed(),
         (GET, []) => room::page(page).boxed(),
         (GET, ["events"]) => std::future::ready(live::shared::open_stream(page)).boxed(),
         (GET, ["visitor"]) => std::future::ready(Ok(sign_in::identify_visitor(page))).boxed(),
@@ -79,8 +81,8 @@ fn route(page: &Arc<PageContext>, is_post: bool) -> BoxFuture<'_, PageResult> {
         (GET, ["hands"]) => hands::page(page).boxed(),
         (GET, &["hands", id]) => hand::page(page, id).boxed(),
         (GET, &["hands", id, "steps"]) => hand::serve_frames(page, id).boxed(),
-        (GET, &["hands", id, "previous"]) => neighbours::open_previous(page, id).boxed(),
-        (GET, &["hands", id, "next"]) => neighbours::open_next(page, id).boxed(),
+        (GET, &["hands", id, "previous"]) => hand::open_previous(page, id).boxed(),
+        (GET, &["hands", id, "next"]) => hand::open_next(page, id).boxed(),
         (GET, &["export", file]) => hands::serve_export(page, file).boxed(),
         (GET, &["hands", id, file]) => downloads::serve_file(page, id, file).boxed(),
         (GET, ["players"]) => wallets::page(page).boxed(),

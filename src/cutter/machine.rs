@@ -1,17 +1,18 @@
 //! The cutting program's state machine. For each message, it runs the five steps in `docs/audit/cut-format.md`. It
 //! receives randomness as an argument, and returns its effects as values.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 
+use uuid::Uuid;
+
 use super::notice::Notice;
-use super::receipt_index::ReceiptIndex;
-use super::shown::{self, ShownHand, has_cut_time};
 use crate::engine::{Cut, PlayerId, Pledge, Seat};
 use crate::evidence::receipts::{Receipt, ReceiptKind, Receipts};
 use crate::fairness::pledge_of;
 use crate::ledger::{HandId, TableId};
 use crate::pb;
+use crate::record::Hash;
 
 const MAX_UNUSED_CUTS: usize = 8;
 /// The maximum number of hands that one message may skip. Each skipped hand gets a receipt.
@@ -148,7 +149,7 @@ impl Cutter {
             && self.obstacle.is_none()
             && !is_cutting
         {
-            let next_hand = shown::decode_hand_number(table.next_hand_number);
+            let next_hand = decode_hand_number(table.next_hand_number);
             self.pledge_if_needed(next_hand, &own.cut_pledge, fresh, &mut effects);
         }
 
@@ -158,7 +159,7 @@ impl Cutter {
     /// Updates `latest_hand`, and returns the numbers of the hands that were dealt since the previous message.
     fn advance_latest_hand(&mut self, table: &pb::Table) -> RangeInclusive<u64> {
         let shown_number = table.hand.as_ref().map_or(0, |hand| hand.hand_number);
-        let latest_number = shown::decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
+        let latest_number = decode_hand_number(shown_number.max(table.next_hand_number.saturating_sub(1)));
         let new_hand_numbers = self.latest_hand + 1..=latest_number;
         self.latest_hand = latest_number;
         new_hand_numbers
@@ -166,13 +167,13 @@ impl Cutter {
 
     /// Starts a new session if the player's seat has changed, and records whether they are sitting out.
     fn update_session(&mut self, table: &pb::Table, own: Option<&pb::TablePlayer>, events: &[pb::GameEvent]) {
-        let seat = own.and_then(|own| shown::decode_seat(own.seat));
+        let seat = own.and_then(|own| decode_seat(own.seat));
         // A single message can cover the player both leaving and sitting down again.
         let mut own_events = events.iter().filter(|event| event.player_id == self.player.as_str());
         if seat != self.session.seat || own_events.any(|event| event.r#type() == pb::GameEventType::SeatLeft) {
             self.session = SeatSession { seat, ..SeatSession::default() };
         }
-        self.session.is_sitting_out = own.is_some_and(|own| own.sitting_out) && shown::is_cash_table(table);
+        self.session.is_sitting_out = own.is_some_and(|own| own.sitting_out) && is_cash_table(table);
     }
 
     /// Tells the player why they cannot cut, but only when the reason changes.
@@ -350,4 +351,85 @@ impl Cutter {
         effects.lines += &receipt.to_string();
         effects.lines.push('\n');
     }
+}
+
+#[derive(Default)]
+pub(super) struct ReceiptIndex {
+    pub numbers: BTreeSet<u64>,
+    pub hands: BTreeSet<(u64, HandId, Seat)>,
+    /// Every hand ID and opening hash in the receipts. A hand appears again if the house showed a different hash for
+    /// it.
+    pub openings: BTreeSet<(HandId, [u8; 32])>,
+    pub cut_numbers: BTreeSet<u64>,
+    /// The hand number and seat of each hand that was cut.
+    pub cuts: BTreeMap<HandId, (u64, Seat)>,
+    /// The hand number and seat of the most recently added line.
+    pub last: Option<(u64, Seat)>,
+}
+
+impl ReceiptIndex {
+    pub fn add(&mut self, receipt: &Receipt) {
+        self.last = Some((receipt.number, receipt.seat));
+        if !matches!(receipt.kind, ReceiptKind::NotCounted(..)) {
+            self.numbers.insert(receipt.number);
+        }
+        let Some(id) = receipt.hand() else { return };
+        self.hands.insert((receipt.number, id, receipt.seat));
+        self.openings.extend(receipt.opening().map(|opening| (id, opening.0)));
+        if receipt.pledge().is_some() {
+            self.cut_numbers.insert(receipt.number);
+            self.cuts.insert(id, (receipt.number, receipt.seat));
+        }
+    }
+}
+
+/// A hand as the house showed it, validated so that its fields can go into a receipt.
+pub(super) struct ShownHand<'a> {
+    pub id: HandId,
+    pub number: u64,
+    /// The player's seat, if they are dealt in.
+    pub seat: Option<Seat>,
+    /// The hash of the hand's first record. Set only while the hand is waiting for cuts.
+    pub opening: Option<Hash>,
+    /// The pledge of the player's seat. Set only while the hand is waiting for that seat's cut.
+    pub awaited: Option<&'a [u8]>,
+}
+
+impl<'a> ShownHand<'a> {
+    fn from_message(hand: &'a pb::Hand, player: &PlayerId) -> Option<ShownHand<'a>> {
+        let id = Uuid::try_parse(&hand.hand_id).ok().filter(|id| id.to_string() == hand.hand_id)?;
+        let own = hand.players.iter().find(|dealt| dealt.player_id == player.as_str()).map(|dealt| dealt.seat);
+        let awaited = hand.cut.iter().flat_map(|wait| &wait.awaited).find(|awaited| Some(awaited.seat) == own);
+        let opening = hand.cut.as_ref().map(|wait| wait.opening.as_slice().try_into().map(Hash));
+        Some(ShownHand {
+            id: HandId(id.into_bytes()),
+            number: Some(decode_hand_number(hand.hand_number)).filter(|number| *number > 0)?,
+            seat: own.map_or(Some(None), |own| decode_seat(own).map(Some))?,
+            opening: opening.transpose().ok()?,
+            awaited: awaited.map(|awaited| awaited.pledge.as_slice()),
+        })
+    }
+}
+
+/// Converts a hand number from a message. A negative number becomes 0, which means no hand.
+fn decode_hand_number(shown: i32) -> u64 {
+    shown.try_into().unwrap_or(0)
+}
+
+pub(super) fn decode_seat(shown: i32) -> Option<Seat> {
+    Seat::new(shown.try_into().ok()?)
+}
+
+/// Returns whether this is a cash table. This matters because only a tournament table deals cards to players who are
+/// sitting out (R42).
+fn is_cash_table(table: &pb::Table) -> bool {
+    table.level.is_none() && table.settings.as_ref().is_none_or(|settings| settings.tournament.is_none())
+}
+
+pub(crate) fn has_cut_time(table: &pb::Table) -> bool {
+    table
+        .settings
+        .as_ref()
+        .and_then(|settings| settings.cut_time)
+        .is_some_and(|time| time.seconds > 0 || time.nanos > 0)
 }

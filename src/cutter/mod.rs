@@ -5,10 +5,8 @@
 mod driver;
 mod machine;
 mod notice;
-mod receipt_index;
-mod shown;
 
 pub(crate) use driver::{run_cutter, spawn_bot_cutters};
+pub(crate) use machine::has_cut_time;
 pub use machine::{Cutter, CutterCall, Effects, StopReason};
 pub use notice::Notice;
-pub(crate) use shown::has_cut_time;

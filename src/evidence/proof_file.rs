@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::fields::{self, Fields, FormatError, FormatResult, format_error_expecting};
 use super::json;
+use super::json::{Fields, FormatError, FormatResult, format_error_expecting};
 use crate::engine::Card;
 use crate::fairness::{
     CardProof, HandRef, Multiproof, Node, OpenedDeck, OpenedFrom, ProofError, Revealed, Root, SaltsKey, Seed,
@@ -134,7 +134,7 @@ fn read_hand_proof(fields: &mut Fields) -> FormatResult<Proof> {
 }
 
 fn read_deck_proof(fields: &mut Fields) -> FormatResult<Proof> {
-    let order = fields.take_list("order")?.iter().map(fields::parse_card).collect::<FormatResult<Vec<Card>>>()?;
+    let order = fields.take_list("order")?.iter().map(json::parse_card).collect::<FormatResult<Vec<Card>>>()?;
     let from = match fields.take_optional("salts_key", Fields::take_hex)? {
         Some(key) => OpenedFrom::Script { salts: SaltsKey::new(key) },
         None => OpenedFrom::Seed(Seed::new(fields.take_hex("seed")?)),

@@ -18,13 +18,11 @@ mod site;
 mod status;
 
 pub use access::Callers;
-pub(crate) use convert::books::books_row;
-pub(crate) use convert::currencies::currency_to_proto;
-pub(crate) use convert::payment_type;
+pub(crate) use convert::books::{books_row, currency_to_proto};
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
 pub(crate) use convert::{
     actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_counts, audit_warnings,
-    build_feed_response,
+    build_feed_response, payment_type,
 };
 pub(crate) use in_process::serve_in_process;
 pub(crate) use internal::*;

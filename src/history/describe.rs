@@ -1,6 +1,6 @@
 //! Describes game events in the language used at a poker table.
 
-use super::known::KnownCards;
+use super::ended::KnownCards;
 use super::story::{AutoActionReason, CardDealt, GameEvent, GameEventKind, PotPart};
 use crate::engine::{Action, Card, Chips, LeaveCause, SeatSet, low_in_words};
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::{GameEvent, KnownCards, PlayerLabel};
-use crate::engine::{Hand, Outcome, PlayerId, Seat, Viewer};
+use super::{GameEvent, PlayerLabel};
+use crate::engine::{Card, CardVisibility, Deck, Hand, Outcome, PlayerId, Seat, Viewer};
 use crate::ledger::{HandId, TableId};
 use crate::record::Micros;
 
@@ -49,5 +49,31 @@ impl EndedHand {
     /// The players' IDs and display names, in seat order.
     pub(crate) fn player_labels(&self) -> impl Iterator<Item = PlayerLabel<'_>> + Clone {
         self.hand.opening().dealt_in.iter().map(PlayerLabel::from)
+    }
+}
+
+/// The down cards that a viewer may see, by their position in the deck. Cards dealt face up are public, so they need no
+/// entry.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct KnownCards(Vec<(u8, Card)>);
+
+impl KnownCards {
+    /// Collects the cards that `viewer` may see in the current state of the hand. Without `deck`, only cards that
+    /// players have shown are included.
+    pub fn of(hand: &Hand, viewer: &Viewer, deck: Option<&Deck>) -> KnownCards {
+        let mut known = Vec::new();
+        for (seat, player) in hand.players() {
+            match (hand.sight(viewer, seat), deck) {
+                (CardVisibility::Open, _) => known.extend(player.down().zip(player.shown())),
+                (CardVisibility::Clear, Some(deck)) => known.extend(hand.down_cards(seat, deck)),
+                (CardVisibility::Clear, None) | (CardVisibility::Nothing | CardVisibility::Sealed(_), _) => {}
+            }
+        }
+        KnownCards(known)
+    }
+
+    /// The card at this position, if the viewer may see it.
+    pub fn card(&self, position: u8) -> Option<Card> {
+        self.0.iter().find(|(known, _)| *known == position).map(|(_, card)| *card)
     }
 }

@@ -2,27 +2,21 @@
 //! request.
 
 mod caller;
-mod certificate;
-mod claims;
 mod issue;
 mod keys;
-mod labels;
 mod revocations;
-mod signatures;
 mod token;
 
-pub(crate) use caller::{InvalidCaller, NAME_MAX};
-pub(crate) use certificate::BadCertificate;
+pub(crate) use caller::{BadCertificate, InvalidCaller, NAME_MAX};
 pub(crate) use internal::*;
-pub(crate) use labels::TokenLabels;
 pub(crate) use revocations::{Revocations, Revoked, VerifiedCaller};
+pub(crate) use token::TokenLabels;
 pub use token::TokenRules;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
     pub use super::caller::{Caller, Role};
-    pub use super::claims::ClaimRules;
     pub use super::issue::SigningKey;
     pub use super::keys::TokenKeys;
-    pub use super::token::{TokenError, TokenRejection};
+    pub use super::token::{ClaimRules, TokenError, TokenRejection};
 }

@@ -2,14 +2,17 @@
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::dangerous::insecure_decode_claims;
 use jsonwebtoken::errors::ErrorKind;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::signatures::{Header, SignedToken};
-use super::{Caller, ClaimRules, InvalidCaller, Role, TokenKeys, VerifiedCaller};
+use super::keys::{Header, SignedToken};
+use super::{Caller, InvalidCaller, NAME_MAX, Role, TokenKeys, VerifiedCaller};
 use crate::engine::Micros;
 
 /// How far the token issuer's clock may be ahead of ours, in seconds.
@@ -201,4 +204,121 @@ impl Claims {
 #[expect(clippy::cast_possible_truncation, reason = "a conversion from f64 saturates")]
 fn seconds_to_micros(seconds: f64) -> Micros {
     Micros((seconds * 1e6) as i64)
+}
+
+/// Specifies which claims hold a token's roles, and which client IDs are accepted in a token that has no `aud` claim.
+#[derive(Clone, Debug)]
+pub struct ClaimRules {
+    /// The names or dotted paths of the claims that hold roles. Never empty.
+    role_claims: Vec<String>,
+    client_ids: Vec<String>,
+}
+
+impl Default for ClaimRules {
+    fn default() -> ClaimRules {
+        ClaimRules::new(&[], &[])
+    }
+}
+
+impl ClaimRules {
+    /// Creates the rules. Empty values are ignored, because scripts often pass unset variables.
+    pub fn new(role_claims: &[String], client_ids: &[String]) -> ClaimRules {
+        let given = |values: &[String]| -> Vec<String> {
+            values.iter().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty()).collect()
+        };
+        let role_claims = given(role_claims);
+        ClaimRules {
+            role_claims: if role_claims.is_empty() { vec!["roles".to_owned()] } else { role_claims },
+            client_ids: given(client_ids),
+        }
+    }
+
+    /// Formats the names of the role claims for an error message.
+    fn describe_role_claims(&self) -> String {
+        format!("`{}`", self.role_claims.join("` or `"))
+    }
+
+    fn accepts_client(&self, id: &str) -> bool {
+        self.client_ids.iter().any(|known| known == id)
+    }
+
+    /// Returns the roles that a token grants for this service, or `None` if the token has none of the role claims.
+    /// Unknown roles are ignored, because other services may use the same token.
+    fn granted_roles(&self, claims: &Map<String, Value>, audience: &str) -> Option<Vec<Role>> {
+        let lists: Vec<_> =
+            self.role_claims.iter().filter_map(|claim| parse_role_names(find_claim(claims, claim)?)).collect();
+        let mut roles = Vec::new();
+        for name in lists.iter().flatten() {
+            // Cognito prefixes a scope with the name of its API, as in `razz-dealer/platform`.
+            let scope = name.strip_prefix(audience).and_then(|rest| rest.strip_prefix('/'));
+            let role = Role::named(scope.unwrap_or(name)).filter(|role| !roles.contains(role));
+            roles.extend(role);
+        }
+        (!lists.is_empty()).then_some(roles)
+    }
+}
+
+/// Looks up a claim by its exact name, or else as a dotted path into nested objects. A key on the path may itself
+/// contain dots, so longer keys are tried first.
+fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
+    if let Some(value) = object.get(path) {
+        return Some(value);
+    }
+    path.rmatch_indices('.').find_map(|(dot, _)| {
+        let nested = object.get(&path[..dot])?.as_object()?;
+        find_claim(nested, &path[dot + 1..])
+    })
+}
+
+/// Returns the names in a JSON array, or in a space-separated string such as `scope`.
+fn parse_role_names(value: &Value) -> Option<Vec<&str>> {
+    match value {
+        Value::Array(list) => Some(list.iter().filter_map(Value::as_str).collect()),
+        Value::String(text) => Some(text.split(' ').collect()),
+        _ => None,
+    }
+}
+
+/// Anybody can choose a key ID, so only its start is logged.
+const MAX_KEY_ID_CHARS: usize = 16;
+
+#[derive(Default)]
+pub(crate) struct TokenLabels {
+    pub key_id: Option<String>,
+    /// The claim `sub`, but only if the signature is valid. Otherwise anybody could put a name into the log.
+    pub name: Option<String>,
+}
+
+impl TokenLabels {
+    pub fn read(token: &str, error: &TokenError) -> TokenLabels {
+        let key_id = Header::read(token).and_then(|header| header.kid);
+        // All other errors are about claims, which are read only after the signature has been verified.
+        let is_signed =
+            !matches!(error, TokenError::Unverified(TokenRejection::Unreadable | TokenRejection::WrongSignature));
+
+        TokenLabels {
+            key_id: key_id.map(|id| id.chars().take(MAX_KEY_ID_CHARS).collect()),
+            name: if is_signed { read_name(token) } else { None },
+        }
+    }
+}
+
+fn read_name(token: &str) -> Option<String> {
+    let payload = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let claims: Value = serde_json::from_slice(&payload).ok()?;
+    Some(claims["sub"].as_str()?.chars().take(NAME_MAX).collect())
+}
+
+impl Caller {
+    /// Returns how long the credential remains valid, or `None` if it never expires.
+    ///
+    /// # Errors
+    /// If it has expired.
+    pub fn time_left(&self, now: Micros) -> Result<Option<Duration>, TokenRejection> {
+        let Some(Micros(expires)) = self.expires else { return Ok(None) };
+        match expires.saturating_sub(now.0) {
+            ..=0 => Err(TokenRejection::Expired),
+            micros => Ok(Some(Duration::from_micros(micros.cast_unsigned()))),
+        }
+    }
 }

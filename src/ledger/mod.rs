@@ -2,19 +2,16 @@
 //! a hand is settled (promise 2 in `docs/guarantees.md`).
 
 mod ids;
-mod purposes;
 mod results;
 mod transfers;
-mod wallet_key;
 
-pub use ids::{HandId, Seq, TableId};
+pub(crate) use ids::POOL_IN_KEY;
+pub use ids::{HandId, Seq, TableId, WalletKey};
 pub(crate) use internal::*;
-pub(crate) use wallet_key::POOL_IN_KEY;
-pub use wallet_key::WalletKey;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
-    pub use super::purposes::{HOUSE, PRIZE_POOL, Party, Purpose};
+    pub use super::ids::{HOUSE, PRIZE_POOL};
     pub use super::results::{PlayerResult, results};
-    pub use super::transfers::{Transfer, TransferKind, transfer_of};
+    pub use super::transfers::{Party, Purpose, Transfer, TransferKind, transfer_of};
 }

@@ -1,7 +1,6 @@
 //! Defines the columns of the back-office lists. The command line prints these lists, and the console exports them.
 //! Each cell has a type, so that text is always escaped and numbers never are.
 
-pub(crate) mod actors;
 pub(crate) mod books;
 pub(crate) mod records;
 pub(crate) mod reports;

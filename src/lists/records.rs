@@ -1,8 +1,10 @@
 //! The columns for lists of recorded data, such as tables, hands, wallets and transfers.
 
 use super::Cell::{self, Absent, Currency, Ids, Integer, TableName};
-use super::{Column, actors, export_column, rare_column, visible_column};
+use super::{Column, export_column, rare_column, visible_column};
 use crate::pb;
+use crate::pb::ActorType;
+use crate::text::isolate_rtl;
 
 pub(crate) const TABLES: &[Column<(pb::TableSettings, pb::TableSummary)>] = &[
     visible_column("table_id", "Id", |(_, table)| Cell::text(&table.table_id)),
@@ -88,9 +90,7 @@ pub(crate) const ALL_TRANSFER_COLUMNS: &[Column<pb::Transfer>] = &[
     export_column("request_id", |transfer| Cell::text(&transfer.request_id)),
     export_column("actor_type", |transfer| transfer.actor.as_ref().map_or(Absent, actor_type_cell)),
     export_column("actor_name", |transfer| transfer.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
-    visible_column("by", "By", |transfer| {
-        transfer.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)
-    }),
+    visible_column("by", "By", |transfer| transfer.actor.as_ref().map(describe_actor).map_or(Absent, Cell::Text)),
     export_column("seized", |transfer| Cell::Boolean(transfer.seized)),
     rare_column("paid_player_id", "To", |transfer| Cell::text(&transfer.paid_player_id)),
     rare_column("paying_player_id", "From", |transfer| Cell::text(&transfer.paying_player_id)),
@@ -111,7 +111,7 @@ pub(crate) const TABLE_CHANGES: &[Column<pb::TableChange>] = &[
     export_column("request_id", |change| Cell::text(&change.request_id)),
     export_column("actor_type", |change| change.actor.as_ref().map_or(Absent, actor_type_cell)),
     export_column("actor_name", |change| change.actor.as_ref().map_or(Absent, |actor| Cell::text(&actor.name))),
-    visible_column("by", "By", |change| change.actor.as_ref().map(actors::describe_actor).map_or(Absent, Cell::Text)),
+    visible_column("by", "By", |change| change.actor.as_ref().map(describe_actor).map_or(Absent, Cell::Text)),
     visible_column("details", "Details", |change| Cell::Text(format_change_details(change))),
 ];
 
@@ -173,4 +173,27 @@ fn hand_status_name(status: pb::HandStatus) -> &'static str {
 
 fn player_ids_cell(hand: &pb::HandSummary, is_wanted: fn(&pb::HandSummaryPlayer) -> bool) -> Cell {
     Ids(hand.players.iter().filter(|player| is_wanted(player)).map(|player| player.player_id.clone()).collect())
+}
+
+// Formats who caused an event as human-readable text. The code that prints the text must escape it for its output
+// format.
+
+/// Describes an actor, as in `player ann` or `caller "support"`. A caller's name is quoted so that it cannot be
+/// mistaken for another actor.
+pub(crate) fn describe_actor(actor: &pb::Actor) -> String {
+    let who = match actor.r#type() {
+        ActorType::Player => format!("player {}", actor.name),
+        ActorType::Caller if actor.name.is_empty() => "an unnamed caller".to_owned(),
+        ActorType::Caller => format!("caller \"{}\"", isolate_rtl(&actor.name.replace('"', "\"\""))),
+        ActorType::Dealer if actor.indirect => return "the dealer, cause not found".to_owned(),
+        ActorType::Dealer => "the dealer".to_owned(),
+        ActorType::Unspecified => "an unknown actor".to_owned(),
+    };
+    if actor.indirect { format!("the dealer, after a request by {who}") } else { who }
+}
+
+/// Describes all actors of an event, or returns `None` if it has none.
+pub(crate) fn describe_event_actors(event: &pb::GameEvent) -> Option<String> {
+    let all: Vec<_> = event.actor.iter().chain(&event.cut_actors).map(describe_actor).collect();
+    (!all.is_empty()).then(|| all.join(", "))
 }

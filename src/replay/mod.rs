@@ -6,25 +6,21 @@
 
 mod actors;
 mod cards;
-mod cut;
 mod hand;
-mod known;
 mod referee;
 mod table;
-mod table_rules;
 mod timing;
 mod wallet;
 
 pub(crate) use actors::{check_hand_actor, check_payment_actor, check_table_actor};
 pub use cards::HandCards;
-pub(crate) use cut::CutCheck;
+pub(crate) use cards::{CardConflict, KnownDeck};
 pub use hand::{HandLog, PlayedHand, Requests};
-pub(crate) use known::{CardConflict, KnownDeck};
 pub(crate) use referee::{
-    RuleViolation, ViolationKind, check_hand_follows_rules, check_is_single_command, is_decided_by_engine,
+    CutCheck, RuleViolation, ViolationKind, check_hand_follows_rules, check_is_single_command, is_decided_by_engine,
 };
 pub use table::PlayedTable;
-pub(crate) use table_rules::{check_deal, check_opening, check_table_change};
+pub(crate) use table::{check_deal, check_opening, check_table_change};
 pub(crate) use timing::{CLOCK_SET_BACK, LatestTimestamp, PLAYER_CAME_BACK, TimingAnomaly, find_time_out};
 pub use wallet::PlayedWallet;
 

@@ -1,23 +1,27 @@
-//! Computes the books of a period, for the room or for one player.
+//! Computes where the chips are: the current books, those of a period for the room or a player, and all balances.
 //!
 //! A balance is the sum of all earlier transfers and settlements. Both sides of each count at the same time, so every
 //! row balances, even if a clock was set back. That is why the seat changes of the reports are not used: they have the
 //! time of the table's record, which differs from that of the wallet's.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::AddAssign;
+use std::sync::Arc;
 
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
+use parking_lot::Mutex;
 
 use super::count::figure_of;
 use super::period::local_date;
 use super::totals::{Owners, TotalPart};
-use super::{Finality, Period, ReadTime, Snapshot};
-use crate::engine::{Currency, Micros, PlayerId};
-use crate::ledger::{Party, Purpose, Transfer};
-use crate::store::StoreError;
-use crate::store::reports::{ALL_PLAYERS, Figure};
+use super::{Coverage, Period, Snapshot, VERSION};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
+use crate::ledger::{PRIZE_POOL, Party, Purpose, Transfer, TransferKind};
+use crate::store::reports::{ALL_PLAYERS, Books, Figure};
+use crate::store::{Store, StoreError};
+use crate::tlog::LogError;
+use crate::tlog::feed::{Content, read_leaf_contents};
 
 /// The chips in each place, or a change to them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -35,7 +39,7 @@ impl Balances {
     }
 
     /// Moves the chips that `player` has gained from a hand or a transfer.
-    pub(super) fn add_gain(&mut self, player: &str, figure: Figure, gain: i128) {
+    fn add_gain(&mut self, player: &str, figure: Figure, gain: i128) {
         let wallet = match Party::of(player) {
             Party::Player => &mut self.in_wallets,
             Party::House => &mut self.in_house_wallet,
@@ -239,6 +243,180 @@ impl Snapshot<'_> {
             books.book(at, |movements| movements.add_gain(player, figure, subtotal.amount));
         };
         self.read_total_parts(currency, owners, &period, by_quarter_hour, &mut add).await
+    }
+}
+
+// Computes the current books, which compare all deposits and withdrawals with the chips that the room holds.
+//
+// The payments of a room's whole life are too many to add up for each call, so their sums come from the reports. The
+// reports lag behind the wallets, so the payments of the log's later entries are added to them.
+
+/// If the reports lack this many entries, as they do during a rebuild, all payments are added up instead.
+const MAX_LATER_LEAVES: u32 = 10_000;
+
+/// Returns the books of each currency that has a wallet, a payment or a table.
+///
+/// # Errors
+/// If the store fails.
+pub async fn current_books(store: &dyn Store, currencies: &Currencies) -> Result<BTreeMap<String, Books>, StoreError> {
+    match books_from_totals(store, currencies).await? {
+        // A difference says that chips are missing. Wrong reports must not cause one, so the payments must confirm it.
+        Some(books) if books.values().all(|books| books.difference() == 0) => Ok(books),
+        _ => store.parts().reports.books(currencies).await,
+    }
+}
+
+/// Returns `None` if a payment may be missing from both the totals and the later entries.
+async fn books_from_totals(
+    store: &dyn Store,
+    currencies: &Currencies,
+) -> Result<Option<BTreeMap<String, Books>>, StoreError> {
+    let counted = store.parts().reports.counted_books(currencies, MAX_LATER_LEAVES).await?;
+    if counted.version != VERSION || counted.unreadable > 0 || counted.later_leaves >= MAX_LATER_LEAVES.into() {
+        return Ok(None);
+    }
+    let later = match read_leaf_contents(store, &counted.later_wallet_leaves).await {
+        Ok(later) if later.len() == counted.later_wallet_leaves.len() => later,
+        Err(LogError::Store(error)) => return Err(error),
+        _ => return Ok(None),
+    };
+
+    let mut by_currency = counted.books;
+    for content in later {
+        let Content::Transfer { record, .. } = content else { return Ok(None) };
+        let transfer = record.transfer;
+        if currencies.single_currency().is_some_and(|wanted| *wanted != transfer.currency) {
+            continue;
+        }
+        let (books, gain) = (by_currency.entry(transfer.currency.to_string()).or_default(), transfer.gain());
+        match transfer.kind {
+            TransferKind::Deposit => books.deposits += i128::from(gain),
+            TransferKind::Withdrawal => books.withdrawals -= i128::from(gain),
+            _ => {}
+        }
+    }
+    Ok(Some(by_currency))
+}
+
+// Computes every player's chips at one time. It counts the same transfers and hands as the books, so the sums agree.
+
+/// The number of reports that callers can page through at the same time without evicting each other's.
+const CACHED_REPORTS: usize = 4;
+
+pub struct BalancesReport {
+    pub currency: Currency,
+    pub at: Micros,
+    pub read_at: ReadTime,
+    pub coverage: Coverage,
+    /// The chips of each player, keyed by ID.
+    pub players: BTreeMap<String, Balances>,
+    /// The sums of all players, and the chips in the prize pool.
+    pub total: Balances,
+}
+
+impl BalancesReport {
+    /// Takes a player's gain from a hand or a transfer out of their chips.
+    pub(crate) fn remove_gain(&mut self, player: &str, figure: Figure, gain: i128) {
+        match self.players.get_mut(player) {
+            None if player == PRIZE_POOL => self.total.in_prize_pool -= gain,
+            Some(chips) => chips.add_gain(player, figure, -gain),
+            None => self.players.entry(player.to_owned()).or_default().add_gain(player, figure, -gain),
+        }
+    }
+
+    fn is_for(&self, currency: &Currency, at: Micros) -> bool {
+        self.currency == *currency && self.at == at
+    }
+}
+
+impl Snapshot<'_> {
+    /// Sums each player's transfers and hands before the time `at`, and finishes the snapshot.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn into_balances(
+        mut self,
+        currency: &Currency,
+        at: Micros,
+        read_at: ReadTime,
+    ) -> Result<BalancesReport, StoreError> {
+        // Each player has their chips, and the number of their transfers.
+        let mut found = BTreeMap::<String, (Balances, i64)>::new();
+        let mut add = |TotalPart { player, figure, subtotal, .. }: TotalPart<'_>| {
+            let (chips, transfers) = found.entry(player.to_owned()).or_default();
+            chips.add_gain(player, figure, subtotal.amount);
+            *transfers += if figure == Figure::Results { 0 } else { subtotal.entries };
+        };
+        self.read_total_parts(currency, Owners::Each, &Period::new(Some(at), Some(at)), false, &mut add).await?;
+
+        let mut total = found.get(PRIZE_POOL).map_or_default(|(chips, _)| *chips);
+        found.retain(|player, (chips, transfers)| {
+            Party::of(player) == Party::Player && (*transfers > 0 || chips.at_seats != 0)
+        });
+        let players: BTreeMap<_, _> = found.into_iter().map(|(player, (chips, _))| (player, chips)).collect();
+
+        for chips in players.values() {
+            total += *chips;
+        }
+        Ok(BalancesReport { currency: currency.clone(), at, read_at, coverage: self.finish().await?, players, total })
+    }
+}
+
+/// Keeps the newest reports that have several pages. Without it, each page would read every player's totals again.
+#[derive(Default)]
+pub(crate) struct BalancesCache(Mutex<VecDeque<Arc<BalancesReport>>>);
+
+impl BalancesCache {
+    /// Returns a report that was read at the time `read_since` or later.
+    pub fn get(&self, currency: &Currency, at: Micros, read_since: Micros) -> Option<Arc<BalancesReport>> {
+        self.0.lock().iter().find(|report| report.is_for(currency, at) && report.read_at.now >= read_since).cloned()
+    }
+
+    pub fn insert(&self, report: Arc<BalancesReport>) {
+        let mut reports = self.0.lock();
+        reports.retain(|older| !older.is_for(&report.currency, report.at));
+        reports.push_front(report);
+        reports.truncate(CACHED_REPORTS);
+    }
+}
+
+/// How long after its end a period is provisional, in microseconds. A commit becomes visible later than its timestamp.
+const COMMIT_MARGIN: i64 = 5 * 60 * 1_000_000;
+
+/// How recent a report's data is. Both times must be taken before its snapshot and before its first read.
+#[derive(Clone, Copy)]
+pub struct ReadTime {
+    pub now: Micros,
+    /// On a standby, the time of its last replayed commit.
+    pub replayed: Option<Micros>,
+}
+
+/// Whether a read included every commit up to a given time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Finality {
+    Final,
+    /// More commits with an earlier time may follow.
+    TooRecent,
+    /// The primary may have commits with an earlier time that the standby lacks.
+    StandbyBehind,
+}
+
+impl ReadTime {
+    pub fn finality_until(self, end: Micros) -> Finality {
+        let final_at = Micros(end.0.saturating_add(COMMIT_MARGIN));
+        if self.replayed.is_some_and(|replayed| replayed < final_at) {
+            Finality::StandbyBehind
+        } else if self.now < final_at {
+            Finality::TooRecent
+        } else {
+            Finality::Final
+        }
+    }
+}
+
+impl Finality {
+    pub fn is_provisional(self, coverage: Coverage) -> bool {
+        self != Finality::Final || coverage.pending > 0 || coverage.unreadable > 0
     }
 }
 

@@ -5,15 +5,10 @@
 //! queries.
 
 #[expect(missing_docs, reason = "only `internal` exports it")]
-mod balances;
-#[expect(missing_docs, reason = "only `internal` exports it")]
 mod books;
 pub mod count;
 mod currencies;
-mod current_books;
 pub mod facts;
-#[expect(missing_docs, reason = "only `internal` exports it")]
-mod finality;
 mod pair;
 mod period;
 pub mod quick_losses;
@@ -25,11 +20,8 @@ pub mod suspicion;
 mod totals;
 mod update;
 
-pub use balances::BalancesReport;
-pub use books::{Balances, BooksRow, Movements, PeriodBooks};
+pub use books::{Balances, BalancesReport, BooksRow, Finality, Movements, PeriodBooks, ReadTime, current_books};
 pub(crate) use currencies::{Catalogue, RoomCurrency};
-pub use current_books::current_books;
-pub use finality::{Finality, ReadTime};
 pub use pair::{PairReport, SharedHand};
 pub use period::Period;
 pub use rake::{Grouping, RakeReport, RakeRow};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 
-use super::balances::BalancesCache;
+use super::books::BalancesCache;
 use super::results::ResultsCache;
 use super::{Snapshot, VERSION, count};
 use crate::store::StoreError;

@@ -17,7 +17,6 @@ macro_rules! say {
     };
 }
 
-mod advice;
 mod frame;
 pub(crate) mod hands;
 pub(crate) mod hold;

@@ -1,12 +1,12 @@
 //! Collects the data for the span, metrics and log line of a gRPC call in progress.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use opentelemetry::context::FutureExt;
-use opentelemetry::trace::{Span as _, SpanBuilder, SpanContext, SpanKind, Status, TraceId, Tracer};
+use opentelemetry::trace::{Span as _, SpanBuilder, SpanContext, SpanKind, Status, TraceContextExt, TraceId, Tracer};
 use opentelemetry::{Context, KeyValue};
-use opentelemetry_sdk::trace::Span;
+use opentelemetry_sdk::trace::{SdkTracer, Span};
 use parking_lot::Mutex;
 use tonic::codegen::http::uri::Authority;
 use tracing::Level;
@@ -14,8 +14,8 @@ use uuid::Uuid;
 
 use super::call_line::{CallKind, EndedCall, to_micros};
 use super::details::{CallDetails, PeerAddress, Wait};
-use super::names::{self, RpcSystem, attribute};
-use super::{Caller, environment, metrics, spans};
+use super::names::{self, RpcSystem, attribute, span};
+use super::{Caller, environment, metrics};
 use crate::world::{Stopwatch, panics};
 
 /// A call that is cancelled this close to its deadline counts as timed out, because the caller's timer may fire
@@ -108,8 +108,8 @@ impl Drop for WaitGuard {
 }
 
 /// Runs `work` with the context of the current call, if the call is traced.
-pub(super) fn with_trace_context<T>(work: impl FnOnce(&Context) -> T) -> Option<T> {
-    CURRENT.try_with(|call| call.context.as_ref().filter(|context| spans::is_sampled(context)).map(work)).ok()?
+fn with_trace_context<T>(work: impl FnOnce(&Context) -> T) -> Option<T> {
+    CURRENT.try_with(|call| call.context.as_ref().filter(|context| is_sampled(context)).map(work)).ok()?
 }
 
 /// Attaches `work` to the current call, even if it later runs in its own task.
@@ -131,10 +131,10 @@ impl Call {
     pub fn begin(method: Method, caller: Option<&Caller>, timeout: Option<Duration>) -> Option<Call> {
         let stopwatch = Stopwatch::start();
         let span = if method.is_traced
-            && let Some(tracer) = spans::tracer()
+            && let Some(tracer) = tracer()
         {
             let parent = match caller {
-                Some(caller) if environment::propagates_trace_context() => spans::context_with_span(caller.context()),
+                Some(caller) if environment::propagates_trace_context() => context_with_span(caller.context()),
                 _ => Context::new(),
             };
             let span = SpanBuilder::from_name(method.name).with_kind(SpanKind::Server);
@@ -143,7 +143,7 @@ impl Call {
             None
         };
 
-        let context = span.as_ref().map(|span| spans::context_with_span(span.span_context().clone()));
+        let context = span.as_ref().map(|span| context_with_span(span.span_context().clone()));
         let sampled = span.as_ref().map(|span| span.span_context()).filter(|span| span.is_sampled());
         Some(Call {
             system: RpcSystem::Grpc,
@@ -280,6 +280,91 @@ impl Drop for Call {
         if !self.has_ended {
             let is_late = self.timeout.is_some_and(|allowed| self.stopwatch.elapsed() + DEADLINE_TOLERANCE >= allowed);
             self.record_completion(if is_late { DEADLINE_EXCEEDED } else { CANCELLED });
+        }
+    }
+}
+
+static TRACER: OnceLock<SdkTracer> = OnceLock::new();
+
+pub(super) fn install_tracer(tracer: SdkTracer) {
+    // If this function is called twice, the first tracer is kept.
+    let _ = TRACER.set(tracer);
+}
+
+fn tracer() -> Option<&'static SdkTracer> {
+    TRACER.get()
+}
+
+/// Returns a context in which `span` is the active span.
+fn context_with_span(span: SpanContext) -> Context {
+    Context::new().with_remote_span_context(span)
+}
+
+/// Whether the active span of this context is sampled.
+fn is_sampled(context: &Context) -> bool {
+    context.span().span_context().is_sampled()
+}
+
+/// The span of one step of a call, which ends on drop. The span is boxed because every command's future holds a `Step`,
+/// and few commands are traced.
+#[must_use]
+#[derive(Debug, Default)]
+pub struct Step(Option<Box<Span>>);
+
+impl Step {
+    pub(crate) fn queue() -> Step {
+        Step::start_span(span::QUEUE)
+    }
+
+    /// Starts the span in which a command is evaluated against the cached table to produce a new record.
+    pub fn decide() -> Step {
+        Step::start_span(span::DECIDE)
+    }
+
+    /// Starts the span for committing the record.
+    pub fn commit() -> Step {
+        Step::start_span(span::COMMIT)
+    }
+
+    /// Starts a span with this name, if the current call is traced.
+    fn start_span(name: &'static str) -> Step {
+        let Some(tracer) = tracer() else { return Step(None) };
+        Step(with_trace_context(|parent| Box::new(tracer.build_with_context(SpanBuilder::from_name(name), parent))))
+    }
+}
+
+/// A transaction that writes the records of several calls. Its span ends when this is dropped.
+///
+/// The span belongs to the trace of the first traced call, and the spans of all traced calls link to it.
+#[must_use]
+#[derive(Debug)]
+pub struct Batch {
+    commands: usize,
+    stopwatch: Stopwatch,
+    _span: Option<Box<Span>>,
+}
+
+impl Batch {
+    /// Starts timing a batch, and links the spans in `steps` to the batch's span.
+    pub fn begin<'a>(steps: impl ExactSizeIterator<Item = &'a mut Step>) -> Batch {
+        let commands = steps.len();
+        let stopwatch = Stopwatch::start();
+        let span = tracer().and_then(|tracer| {
+            let mut steps = steps.filter_map(|step| step.0.as_mut()).peekable();
+            let first = context_with_span(steps.peek()?.span_context().clone());
+            let size = KeyValue::new(attribute::BATCH_SIZE, i64::try_from(commands).unwrap_or(i64::MAX));
+            let batch = tracer.build_with_context(SpanBuilder::from_name(span::BATCH).with_attributes([size]), &first);
+            steps.for_each(|step| step.add_link(batch.span_context().clone(), Vec::new()));
+            Some(Box::new(batch))
+        });
+        Batch { commands, stopwatch, _span: span }
+    }
+}
+
+impl Drop for Batch {
+    fn drop(&mut self) {
+        if self.commands > 0 {
+            metrics::count_batch(self.commands, self.stopwatch.elapsed());
         }
     }
 }

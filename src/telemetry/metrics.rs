@@ -1,7 +1,8 @@
 //! The metrics, and the functions that update them. The functions do nothing if metrics are switched off.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Once, OnceLock};
 use std::time::Duration;
 
 use opentelemetry::metrics::{AsyncInstrument, Counter, Histogram, Meter};
@@ -9,7 +10,7 @@ use opentelemetry::{KeyValue, Value};
 use parking_lot::Mutex;
 
 use super::names::{RpcSystem, attribute, metric};
-use super::{cash, credentials, signed_log, stderr, webhooks};
+use super::stderr;
 
 /// Histogram bounds for durations, in seconds. A typical call takes 0.1 to 10 ms.
 const DURATION_BUCKETS: [f64; 17] = [
@@ -186,10 +187,10 @@ pub(super) fn init_metrics(meter: &Meter) {
     let gauges = Arc::<Mutex<Gauges>>::default();
     register_gauges(meter, &gauges);
     register_dropped_lines(meter);
-    cash::register_metrics(meter);
-    credentials::register_gauges(meter);
-    signed_log::register_gauges(meter);
-    webhooks::register_metrics(meter);
+    register_cash_metrics(meter);
+    register_credential_gauges(meter);
+    register_log_gauges(meter);
+    register_webhook_metrics(meter);
 
     let metrics = Metrics {
         calls: seconds(metric::CALL_DURATION, "Duration of calls."),
@@ -373,4 +374,203 @@ pub(super) fn count_refusal(reason: &'static str, method: &'static str) {
     if let Some(metrics) = METRICS.get() {
         metrics.refusals.add(1, &refusal_attributes(reason, method));
     }
+}
+
+// The metrics of chips and rake in each cash currency. They have names of their own, so that a query of the metrics
+// for the default currency cannot begin to add up currencies.
+
+/// The maximum number of currencies that get a time series. A room may give each private game a currency of its own.
+const MAX_CURRENCIES: usize = 20;
+
+static RAKE: OnceLock<Counter<u64>> = OnceLock::new();
+
+/// The chips in play by the label of each reported currency. They are `None` while the database is not responding.
+static CHIPS: Mutex<BTreeMap<String, Option<u64>>> = Mutex::new(BTreeMap::new());
+
+fn register_cash_metrics(meter: &Meter) {
+    let about = "Rake at cash tables that this dealer has settled, by currency.";
+    let _ = RAKE.set(meter.u64_counter(metric::CASH_RAKE).with_description(about).with_unit("{chip}").build());
+
+    let about = "Players' chips at tables with an open hand, in the whole database, by cash currency.";
+    let gauge = meter.u64_observable_gauge(metric::CASH_IN_PLAY).with_description(about).with_unit("{chip}");
+    let observe = |observer: &dyn AsyncInstrument<u64>| {
+        for (label, chips) in CHIPS.lock().clone() {
+            chips.inspect(|chips| observer.observe(*chips, &attributes(&label)));
+        }
+    };
+    let _ = gauge.with_callback(observe).build();
+}
+
+fn attributes(label: &str) -> [KeyValue; 1] {
+    [KeyValue::new(attribute::CURRENCY, label.to_owned())]
+}
+
+/// Counts rake in the cash currency with this label. The currency is reported from then on, if there is room for it.
+pub fn count_cash_rake(label: &str, rake: u64) {
+    static WARNING: Once = Once::new();
+    let Some(counter) = RAKE.get() else { return };
+
+    let mut reported = CHIPS.lock();
+    if reported.len() < MAX_CURRENCIES && !reported.contains_key(label) {
+        reported.insert(label.to_owned(), None);
+    }
+    let is_reported = reported.contains_key(label);
+    drop(reported);
+
+    if is_reported {
+        counter.add(rake, &attributes(label));
+    } else {
+        WARNING
+            .call_once(|| tracing::warn!("the metrics cover only {MAX_CURRENCIES} cash currencies, and omit {label}"));
+    }
+}
+
+/// Sets the chips in play by the label of each cash currency, or forgets them if they could not be read. A reported
+/// currency that is missing has none. At least `fallback` is reported, so that a dashboard finds the metrics.
+pub fn set_cash_in_play(in_play: Option<&[(String, u64)]>, fallback: &str) {
+    // The rake starts at zero, so that a rate query sees its first increment.
+    for (label, _) in in_play.unwrap_or_default() {
+        count_cash_rake(label, 0);
+    }
+    if in_play.is_some() && CHIPS.lock().is_empty() {
+        count_cash_rake(fallback, 0);
+    }
+
+    for (label, chips) in CHIPS.lock().iter_mut() {
+        *chips = in_play.map(|all| all.iter().find(|(other, _)| other == label).map_or(0, |(_, chips)| *chips));
+    }
+}
+
+type CredentialReader = Box<dyn Fn() -> Vec<RoleCredentials> + Send + Sync>;
+
+static CREDENTIALS: OnceLock<CredentialReader> = OnceLock::new();
+
+/// A summary of the credentials that have one role.
+#[derive(PartialEq, Eq, Debug)]
+pub(crate) struct RoleCredentials {
+    pub role: &'static str,
+    /// When the first of them expires, in seconds since 1970.
+    pub first_expiry: u64,
+    /// How many of them expire soon, or have expired.
+    pub expiring: u64,
+}
+
+/// Sets the function that summarises the credentials. Only the first call has any effect.
+pub(crate) fn set_credential_source(source: impl Fn() -> Vec<RoleCredentials> + Send + Sync + 'static) {
+    let _ = CREDENTIALS.set(Box::new(source));
+}
+
+/// Registers the gauges, which the meter keeps alive.
+fn register_credential_gauges(meter: &Meter) {
+    let gauge = |name, unit, about, read: fn(&RoleCredentials) -> u64| {
+        let observe = move |observer: &dyn AsyncInstrument<u64>| {
+            for summary in CREDENTIALS.get().into_iter().flat_map(|source| source()) {
+                observer.observe(read(&summary), &[KeyValue::new(attribute::ROLE, summary.role)]);
+            }
+        };
+        let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
+    };
+    let about = "When the first long-lived token or client certificate in use expires, in seconds since 1970.";
+    gauge(metric::CREDENTIAL_EXPIRY, "s", about, |summary| summary.first_expiry);
+    let about = "Long-lived tokens and client certificates in use that expire soon, or have expired.";
+    gauge(metric::CREDENTIALS_EXPIRING, "{credential}", about, |summary| summary.expiring);
+}
+
+// The gauges of the signed log. They are read from memory whenever metrics are collected. They never wait for the
+// database, so that the reported lag keeps growing while the database is unresponsive.
+
+type GaugeReader = Box<dyn Fn() -> Option<LogGauges> + Send + Sync>;
+
+static SIGNED_LOG: OnceLock<GaugeReader> = OnceLock::new();
+
+/// The state of the signed log, as this dealer last saw it.
+pub(crate) struct LogGauges {
+    pub size: u64,
+    pub signed_size: u64,
+    pub lag: Duration,
+    pub is_forked: bool,
+    pub keys: u64,
+    /// The lag of the reports, which are derived from the log.
+    pub report_lag: Duration,
+}
+
+/// Sets the function that reads the gauges. Only the first call has any effect.
+pub(crate) fn set_log_source(source: impl Fn() -> Option<LogGauges> + Send + Sync + 'static) {
+    let _ = SIGNED_LOG.set(Box::new(source));
+}
+
+fn register_log_gauges(meter: &Meter) {
+    let gauge = |name, unit, about, read: fn(LogGauges) -> u64| {
+        let observe = move |observer: &dyn AsyncInstrument<u64>| {
+            if let Some(log) = SIGNED_LOG.get().and_then(|source| source()) {
+                observer.observe(read(log), &[]);
+            }
+        };
+        // The handle can be dropped, because the meter keeps the gauge alive.
+        let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
+    };
+
+    gauge(metric::LOG_SIZE, "{leaf}", "Hashed leaves of the log.", |log| log.size);
+    gauge(metric::LOG_SIGNED_SIZE, "{leaf}", "Leaves that the latest checkpoint covers.", |log| log.signed_size);
+    let about = "Time since this dealer last saw the log fully hashed and, if it has a key, signed.";
+    gauge(metric::LOG_LAG, "s", about, |log| log.lag.as_secs());
+    let about = "1 while the stored log contradicts its checkpoint or what this dealer has seen, otherwise 0.";
+    gauge(metric::LOG_FORKED, "{log}", about, |log| log.is_forked.into());
+    gauge(metric::LOG_KEYS, "{key}", "Keys that this dealer has for signing the log.", |log| log.keys);
+    let about = "Time since this dealer last saw the reports up to date.";
+    gauge(metric::REPORT_LAG, "s", about, |log| log.report_lag.as_secs());
+}
+
+// The webhook metrics. They are computed whenever metrics are collected, so the reported lag keeps growing while a
+// delivery or the database hangs.
+
+type StatsReader = Box<dyn Fn() -> Vec<WebhookStats> + Send + Sync>;
+
+static WEBHOOKS: OnceLock<StatsReader> = OnceLock::new();
+
+/// The state of a webhook, as this dealer last saw it.
+pub(crate) struct WebhookStats {
+    pub name: String,
+    /// The number of entries that the receiver has not accepted, or `None` until the database has responded.
+    pub backlog: Option<u64>,
+    pub lag: Duration,
+    pub accepted: u64,
+    pub failed: u64,
+}
+
+/// Sets the function that reads the webhook statistics. Only the first call has any effect.
+pub(crate) fn set_webhook_source(source: impl Fn() -> Vec<WebhookStats> + Send + Sync + 'static) {
+    let _ = WEBHOOKS.set(Box::new(source));
+}
+
+fn read_stats() -> impl Iterator<Item = (KeyValue, WebhookStats)> {
+    let all = WEBHOOKS.get().into_iter().flat_map(|source| source());
+    all.map(|webhook| (KeyValue::new(attribute::WEBHOOK, webhook.name.clone()), webhook))
+}
+
+/// Registers the webhook instruments, which the meter keeps alive.
+fn register_webhook_metrics(meter: &Meter) {
+    let gauge = |name, unit, about, read: fn(WebhookStats) -> Option<u64>| {
+        let observe = move |observer: &dyn AsyncInstrument<u64>| {
+            for (label, webhook) in read_stats() {
+                if let Some(value) = read(webhook) {
+                    observer.observe(value, &[label]);
+                }
+            }
+        };
+        let _ = meter.u64_observable_gauge(name).with_description(about).with_unit(unit).with_callback(observe).build();
+    };
+
+    gauge(metric::WEBHOOK_BACKLOG, "{entry}", "Entries that the receiver has not accepted.", |webhook| webhook.backlog);
+    gauge(metric::WEBHOOK_LAG, "s", "Time since the receiver was up to date.", |webhook| Some(webhook.lag.as_secs()));
+
+    let observe = |observer: &dyn AsyncInstrument<u64>| {
+        for (label, webhook) in read_stats() {
+            for (outcome, count) in [("accepted", webhook.accepted), ("failed", webhook.failed)] {
+                observer.observe(count, &[label.clone(), KeyValue::new(attribute::OUTCOME, outcome)]);
+            }
+        }
+    };
+    let posts = meter.u64_observable_counter(metric::WEBHOOK_POSTS).with_description("Webhook delivery attempts.");
+    let _ = posts.with_unit("{post}").with_callback(observe).build();
 }

@@ -6,59 +6,46 @@
 
 mod call;
 mod call_line;
-mod cash;
-mod credentials;
 mod details;
 mod environment;
-mod journal;
 mod log;
 mod metrics;
 mod names;
 mod otlp;
 mod prometheus;
-mod signed_log;
-mod spans;
 mod stderr;
 mod throttle;
 mod traceparent;
-mod transport;
-mod webhooks;
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
+pub(crate) use call::{describe_call, in_current_call};
+pub(crate) use call_line::{CallKind, log_denied_page, log_failed_sign_in, log_refused_request};
+pub(crate) use details::{CallDetails, PeerAddress, Wait};
+pub(crate) use internal::*;
+pub(crate) use log::StderrLines;
+pub(crate) use metrics::{
+    ConnectionFault, Expiry, Gauges, LogGauges, RoleCredentials, WebhookStats, count_cash_rake, count_closed,
+    count_conflict, count_expired_clock, count_failed_settlement, has_metrics, set_cash_in_play,
+    set_certificate_expiry, set_credential_source, set_gauges, set_log_source, set_webhook_source,
+};
+pub(crate) use names::RpcSystem;
 use opentelemetry::metrics::MeterProvider;
 use opentelemetry::trace::TracerProvider;
 use opentelemetry_sdk::error::OTelSdkError;
 use opentelemetry_sdk::logs::SdkLoggerProvider;
 use opentelemetry_sdk::metrics::SdkMeterProvider;
 use opentelemetry_sdk::trace::SdkTracerProvider;
+pub(crate) use stderr::{flush_stderr, mark_for_stdout, queue_stderr, write_to_stderr};
+pub(crate) use throttle::{LineClass, report_all_left_out_lines, report_left_out_lines};
 use tokio::task::spawn_blocking;
 use tracing_subscriber::filter::ParseError;
 
-pub(crate) use call::{describe_call, in_current_call};
-pub(crate) use call_line::{CallKind, log_denied_page, log_failed_sign_in, log_refused_request};
-pub(crate) use cash::{count_cash_rake, set_cash_in_play};
-pub(crate) use credentials::{RoleCredentials, set_credential_source};
-pub(crate) use details::{CallDetails, PeerAddress, Wait};
-pub(crate) use internal::*;
-pub(crate) use journal::mark_for_stdout;
-pub(crate) use log::StderrLines;
-pub(crate) use metrics::{
-    ConnectionFault, Expiry, Gauges, count_closed, count_conflict, count_expired_clock, count_failed_settlement,
-    has_metrics, set_certificate_expiry, set_gauges,
-};
-pub(crate) use names::RpcSystem;
-pub(crate) use signed_log::{LogGauges, set_log_source};
-pub(crate) use stderr::{flush_stderr, queue_stderr, write_to_stderr};
-pub(crate) use throttle::{LineClass, report_all_left_out_lines, report_left_out_lines};
-pub(crate) use webhooks::{WebhookStats, set_webhook_source};
-
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
-    pub use super::call::{Call, Method};
+    pub use super::call::{Batch, Call, Method, Step};
     pub use super::metrics::{Ending, count_hand};
-    pub use super::spans::{Batch, Step};
     pub use super::traceparent::Caller;
 }
 
@@ -179,7 +166,7 @@ impl Telemetry {
             metrics::init_metrics(&meter_provider.meter_with_scope(otlp::scope()));
         }
         if let Some(traces) = &traces {
-            spans::install_tracer(traces.tracer_with_scope(otlp::scope()));
+            call::install_tracer(traces.tracer_with_scope(otlp::scope()));
         }
         Ok(Telemetry { metrics: meter_provider, sends_metrics, traces, logs })
     }

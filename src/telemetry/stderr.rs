@@ -3,15 +3,17 @@
 //! The crate `tracing-appender` does not fit. It limits lines instead of bytes, and if its queue is full at exit, it
 //! prints to a standard stream, which blocks on the same pipe.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
-use std::io::{self, Write};
-use std::sync::OnceLock;
+use std::io;
+use std::io::Write;
+use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use tracing::Level;
 
-use super::journal::mark_for_stderr;
+use crate::os;
 
 /// The size of the queue, which is enough for about 10,000 lines.
 const MAX_QUEUED_BYTES: usize = 4 * 1024 * 1024;
@@ -107,6 +109,30 @@ impl Queue {
         state.bytes -= line.len();
         self.written.notify_all();
     }
+}
+
+static IS_STDERR_JOURNAL: LazyLock<bool> = LazyLock::new(|| os::is_journal(&io::stderr()));
+static IS_STDOUT_JOURNAL: LazyLock<bool> = LazyLock::new(|| os::is_journal(&io::stdout()));
+
+/// Returns the text to write to standard error.
+fn mark_for_stderr(level: Level, text: &str) -> Cow<'_, str> {
+    if *IS_STDERR_JOURNAL { add_priority(level, text).into() } else { text.into() }
+}
+
+/// Returns the text to write to standard output.
+pub(crate) fn mark_for_stdout(level: Level, text: &str) -> Cow<'_, str> {
+    if *IS_STDOUT_JOURNAL { add_priority(level, text).into() } else { text.into() }
+}
+
+/// The journal makes an entry of each line, so each needs the prefix. The numbers are those of syslog.
+fn add_priority(level: Level, text: &str) -> String {
+    let prefix = match level {
+        Level::ERROR => "<3>",
+        Level::WARN => "<4>",
+        Level::INFO => "<6>",
+        _ => "<7>",
+    };
+    text.split_inclusive('\n').flat_map(|line| [prefix, line]).collect()
 }
 
 #[cfg(test)]

@@ -3,17 +3,13 @@
 //! Hash chains reveal that a record was changed. They do not reveal that the database owner deleted the newest record,
 //! or rehashed a modified stream. A checkpoint saved outside the database detects both.
 
-mod checks;
 mod error;
 pub(crate) mod feed;
 pub(crate) mod hold;
 mod proofs;
 mod release;
-mod room_id;
 mod run;
-mod signing;
 mod successor;
-mod tile;
 mod tiles;
 mod turn;
 pub mod watcher;
@@ -25,12 +21,11 @@ use std::time::Duration;
 pub use error::LogError;
 use hold::Guard;
 use parking_lot::Mutex;
+use proofs::KnownRoom;
 pub use proofs::LatestCheckpoint;
 pub use release::{keys_for_checkpoint, keys_for_release, keys_for_store, release_time, verifiers_for_releases};
-use room_id::KnownRoom;
 pub(crate) use successor::VerifiedLog;
-pub(crate) use tile::RecentTiles;
-pub(crate) use tiles::Tiles;
+pub(crate) use tiles::{RecentTiles, Tiles};
 use tokio::sync::watch;
 pub use turn::Progress;
 
@@ -54,7 +49,7 @@ pub struct Log {
     recent_tiles: RecentTiles,
     room: KnownRoom,
     /// The checkpoint whose signatures were verified last, and the result.
-    last_verified: Mutex<Option<(String, signing::SigningState)>>,
+    last_verified: Mutex<Option<(String, turn::SigningState)>>,
     hashed: watch::Sender<HashedHead>,
     signed_size: AtomicU64,
     /// When the log was last up to date: fully hashed, and also signed if this process has a key. This is the start

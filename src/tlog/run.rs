@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::signing::SigningState;
-use super::turn::{Progress, SigningPolicy, StepResult};
+use super::turn::{Progress, SigningPolicy, SigningState, StepResult};
 use super::{Log, LogError};
 use crate::evidence::{Checkpoint, Head};
 use crate::store::{HeadUpdate, StoreError};

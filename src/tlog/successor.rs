@@ -5,8 +5,7 @@
 
 use std::sync::Arc;
 
-use super::checks::{check_all_leaves, load_and_verify_tree};
-use super::signing::SigningState;
+use super::turn::{SigningState, check_all_leaves, load_and_verify_tree};
 use super::{Log, LogError, RecentTiles, keys_for_checkpoint, release_time};
 use crate::evidence::{Head, Signer};
 use crate::record::Micros;

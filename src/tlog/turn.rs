@@ -4,11 +4,9 @@
 //! Every dealer runs turns, and there is no leader. The database assigns each leaf its index, so all dealers compute
 //! the same tree. If two dealers store a head concurrently, one of them discards its result.
 
-use super::checks::{catch_up_to_known, check_all_leaves, load_and_verify_tree};
-use super::signing::SigningState;
-use super::tiles::push_leaves;
+use super::tiles::{RecentTiles, Tiles, push_leaves, read_leaves};
 use super::{Log, LogError};
-use crate::evidence::{Checkpoint, Head};
+use crate::evidence::{Checkpoint, Frontier, Head, SignatureError, Signer, Subtree};
 use crate::store::{HeadUpdate, LogStore, StoreError, StoredLog};
 
 /// The maximum number of leaves that one call to `Log::run_once` appends or hashes.
@@ -170,4 +168,159 @@ async fn append_batch_and_read_state(
         _ => Progress::Done,
     });
     Ok((after, append_progress))
+}
+
+// Decides whether a dealer may sign, based on the stored checkpoint and the dealer's keys.
+//
+// A dealer extends only a checkpoint signed by one of its own keys. Otherwise the database owner could rewrite the
+// log, delete the checkpoint, and get the forgery signed.
+
+/// How the stored checkpoint relates to a dealer's keys.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum SigningState {
+    /// The dealer has no key.
+    NoKey,
+    /// No checkpoint has the name of the dealer's keys.
+    NotStarted,
+    /// The checkpoint has the name of the dealer's keys, but none of them signed it.
+    OtherKey(String),
+    /// At least one of the dealer's keys signed the checkpoint.
+    Own {
+        head: Head,
+        /// Whether all of the dealer's keys signed the checkpoint.
+        has_all_keys: bool,
+    },
+}
+
+impl SigningState {
+    pub fn from_checkpoint(checkpoint: Option<&str>, keys: &[Signer]) -> Result<SigningState, LogError> {
+        let Some(origin) = keys.first().map(|key| key.verifier().name()) else { return Ok(SigningState::NoKey) };
+        let checkpoint = checkpoint.and_then(|note| note.parse::<Checkpoint>().ok());
+        let Some(checkpoint) = checkpoint.filter(|checkpoint| checkpoint.origin() == origin) else {
+            return Ok(SigningState::NotStarted);
+        };
+
+        let mut signed = 0;
+        for key in keys {
+            match checkpoint.verify([key.verifier()]) {
+                Ok(_) => signed += 1,
+                Err(SignatureError::UnknownKey) => {}
+                Err(SignatureError::Invalid) => {
+                    return Err(LogError::Forked("the signature of the stored checkpoint is false".to_owned()));
+                }
+            }
+        }
+
+        Ok(match signed {
+            0 => SigningState::OtherKey(origin.to_owned()),
+            _ => SigningState::Own { head: checkpoint.head(), has_all_keys: signed == keys.len() },
+        })
+    }
+
+    /// Returns whether the dealer must sign the tree `new`. After a key is added, even an unchanged tree is signed
+    /// again, so that the old key can be removed while the room is idle.
+    fn is_signature_due(&self, new: Head) -> bool {
+        matches!(self, SigningState::Own { head, has_all_keys } if *head != new || !has_all_keys)
+    }
+
+    /// Returns the reason why a dealer that has a key cannot sign, if there is one.
+    pub fn unsigned_reason(&self) -> Option<String> {
+        match self {
+            SigningState::NoKey | SigningState::Own { .. } => None,
+            SigningState::NotStarted => Some(
+                "the database has no checkpoint of this key. For a new key, run `razz-dealer tlog start`. If the key \
+                 has signed before, the checkpoint was erased or replaced"
+                    .to_owned(),
+            ),
+            SigningState::OtherKey(origin) => Some(LogError::OtherKey(origin.clone()).to_string()),
+        }
+    }
+}
+
+/// The endings of the error message in `lost_head_error`, which say where the expected head came from.
+const SEEN: &str = "this dealer has seen";
+const SIGNED: &str = "the stored checkpoint covers";
+const HASHED: &str = "its head covers";
+
+/// Loads the stored tree and checks it. The tree must extend the stored checkpoint if this dealer's key signed it. The
+/// tree must also extend `known`, unless `known` is the larger of the two.
+///
+/// The tree's right edge is read from the store every time. With a cached edge, a new leaf that reused the index of a
+/// deleted one would never be hashed. Older leaves are read only where a proof needs them, such as around the leaf at
+/// index `suspect`.
+pub(super) async fn load_and_verify_tree(
+    store: &dyn LogStore,
+    recent: &RecentTiles,
+    stored: &StoredLog,
+    known: Head,
+    signing: &SigningState,
+    suspect: Option<u64>,
+) -> Result<Frontier, LogError> {
+    let head = stored.head;
+    if stored.leaves < head.size {
+        return Err(lost_head_error(head, HASHED));
+    }
+
+    let mut tiles = Tiles::new(store, head.size, recent);
+    let tree = tiles.frontier().await?;
+    if tree.head() != head {
+        return Err(lost_head_error(head, HASHED));
+    }
+
+    let seen = (known.size <= head.size).then_some((known, SEEN));
+    let signed = if let SigningState::Own { head, .. } = signing { Some((*head, SIGNED)) } else { None };
+    for (old, source) in seen.into_iter().chain(signed) {
+        if !head.extends(old, &tiles.consistency_proof(old.size).await?) {
+            return Err(lost_head_error(old, source));
+        }
+    }
+
+    if let Some(index) = suspect.filter(|index| *index < head.size) {
+        let leaf = read_leaves(store, index..index + 1).await?.concat();
+        if !head.includes(index, &leaf, &tiles.inclusion_proof(index).await?) {
+            return Err(LogError::Forked(format!("a leaf or a hash near leaf {index} was changed")));
+        }
+    }
+    Ok(tree)
+}
+
+/// Extends `tree` to `known` if the stored head is behind what this process has seen, and returns the new subtrees.
+/// Being behind is not a fork as long as the leaves are unchanged.
+pub(super) async fn catch_up_to_known(
+    store: &dyn LogStore,
+    tree: &mut Frontier,
+    known: Head,
+    stored_leaves: u64,
+) -> Result<Vec<Subtree>, LogError> {
+    if known.size <= tree.size() {
+        return Ok(Vec::new());
+    }
+
+    let subtrees = push_leaves(store, tree, known.size.min(stored_leaves)).await?;
+    if tree.head() != known {
+        return Err(lost_head_error(known, SEEN));
+    }
+    Ok(subtrees)
+}
+
+/// Recomputes the root and the subtree hashes from all leaves, and checks that they match the stored ones. This runs
+/// before the first signature, which must not rely on stale hashes.
+pub(super) async fn check_all_leaves(store: &dyn LogStore, head: Head) -> Result<(), LogError> {
+    let mut tree = Frontier::default();
+    let mut subtrees = push_leaves(store, &mut tree, head.size).await?;
+    if tree.head() != head {
+        return Err(lost_head_error(head, HASHED));
+    }
+    subtrees.sort_by_key(|subtree| subtree.level);
+    for computed in subtrees.chunk_by(|one, next| one.level == next.level) {
+        let Subtree { level, .. } = computed[0];
+        if store.subtrees(level, 0..u64::MAX).await? != computed {
+            return Err(LogError::Forked(format!("its hashes of level {level} are not those of its leaves")));
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn lost_head_error(old: Head, source: &str) -> LogError {
+    LogError::Forked(format!("it does not have the {} leaves with the root {} that {source}", old.size, old.root))
 }

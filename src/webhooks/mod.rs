@@ -4,26 +4,23 @@
 //! one database row, so any dealer can make the next delivery attempt.
 
 mod backoff;
-mod clock;
 mod outbox;
 mod receiver;
-mod secrets;
 mod sender;
 mod status;
 
 use std::sync::Arc;
 
+pub(crate) use receiver::{Receiver, SecretSource};
+use sender::Sender;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-
-pub(crate) use receiver::{Receiver, SecretSource};
 
 use crate::evidence::Head;
 use crate::tlog::Log;
 use crate::tlog::feed::{Entry, Start};
 use crate::world::{NoEntropy, World};
 use crate::{pb, telemetry};
-use sender::Sender;
 
 /// Converts entries, and the cursor after them, into the message that receivers may see.
 pub(crate) type Render = fn(Vec<Entry>, Head) -> pb::WatchLogResponse;

@@ -1,6 +1,6 @@
 //! Checks that the parts of a large module use only parts in lower layers.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::source::Source;
 
@@ -21,7 +21,7 @@ pub const LAYERS: &[(&str, &[&str])] = &[
         "cases currencies layout", "forms pages", "routes",
     ]),
     ("src/console/pages/table", &[
-        "backfill facts form mucked", "buy_in heading missed_turn", "own_seats play", "action_bar", "regions", "page",
+        "backfill facts form mucked", "missed_turn", "action_bar", "play regions", "page",
     ]),
     ("src/cli", &[
         "exit", "named output signals bytes console_server", "args progress", "admin audit lab office play serve",
@@ -30,13 +30,12 @@ pub const LAYERS: &[(&str, &[&str])] = &[
     ("src/store", &["interface", "shared", "postgres sqlite", "loss restore_lock"]),
     ("src/store/interface", &[
         "error state", "confirmations currencies deck_keys hand_lists lease log reports stamps webhooks writable",
-        "catch_up commit link", "staff", "suspension tournaments", "audit",
-        "lists wallet_lists", "parts", "store", "confirm months",
+        "catch_up commit link", "staff", "tournaments", "audit",
+        "lists", "parts", "store", "confirm months",
     ]),
     ("src/store/postgres", &[
         "clock error settings values warnings", "link", "schema", "migrate notify read snapshot write", "PostgresStore",
-        "bulk_audit catch_up currencies deck_keys hand_sweep lease log reports row_audit staff stamps store \
-         tournaments wallet_lists webhooks",
+        "audit catch_up currencies deck_keys lease log reports staff stamps store tournaments wallet_lists webhooks",
     ]),
 ];
 
@@ -78,37 +77,61 @@ pub fn import_violations(path: &str, text: &str) -> Vec<(usize, String)> {
     violations
 }
 
-/// Finds the imports in `src/audit` that form a circle. Checks may use each other, so the layers alone would allow one.
-pub fn circle_violations(files: &[(String, String)]) -> Vec<String> {
-    let files: Vec<_> = files.iter().filter(|(path, _)| path.starts_with("src/audit/")).collect();
-    let file_of = |used: &[String]| {
-        let used: Vec<&str> = used.iter().map(String::as_str).collect();
-        let parents = files.iter().map(|(path, _)| path).filter(|path| used.starts_with(&module_path(path)));
-        parents.max_by_key(|path| module_path(path).len())
-    };
+/// The absolute paths that each file uses, by the path of its module.
+type Imports = BTreeMap<Vec<String>, Vec<Vec<String>>>;
 
-    let mut imports = BTreeSet::new();
-    for (path, text) in &files {
+fn read_imports(files: &[(String, String)]) -> Imports {
+    let sources = files.iter().filter(|(path, _)| path.starts_with("src/") && path.ends_with(".rs"));
+    let read = |(path, text): &(String, String)| {
         let module = module_path(path);
-        let used = Source::read(&text.replace("pub(in crate::audit)", "pub")).paths(&module);
-        imports.extend(used.iter().filter_map(|(_, used)| file_of(used)).map(|to| (path, to)));
-
+        let mut text = text.replace("pub(in crate::", "pub(in ");
         // A parent imports from its children by relative paths.
-        for (child, _) in &files {
-            let relative = module_path(child).strip_prefix(&module[..]).map(|rest| rest.join("::"));
-            if relative.is_some_and(|relative| text.contains(&format!("use {relative}::"))) {
-                imports.insert((path, child));
-            }
+        let children = text.lines().filter_map(|line| line.strip_suffix(';')?.rsplit_once("mod "));
+        for child in children.map(|(_, child)| child.to_owned()).collect::<Vec<_>>() {
+            text = text.replace(&format!("use {child}::"), &format!("use crate::{}::{child}::", module.join("::")));
         }
-        imports.remove(&(path, path));
+        let used = Source::read(&text).paths(&module).into_iter().map(|(_, path)| path).collect();
+        (module.into_iter().map(str::to_owned).collect(), used)
+    };
+    sources.map(read).collect()
+}
+
+/// Returns the module whose file defines the item at `path`, which a parent may have re-exported.
+fn find_owner<'a>(imports: &'a Imports, path: &[String]) -> Option<&'a [String]> {
+    let (module, used) = (1..=path.len()).rev().find_map(|length| imports.get_key_value(&path[..length]))?;
+    let name = path.get(module.len());
+    match used.iter().find(|source| source.last() == name && source.len() > module.len() + 1) {
+        Some(source) if *source != path => find_owner(imports, source),
+        _ => Some(module),
+    }
+}
+
+/// Finds the imports that form a circle of files.
+///
+/// A module may share its types with the files that it is split into. So its imports from them do not count, except in
+/// `src/audit`, where no check needs that.
+pub fn circle_violations(files: &[(String, String)]) -> Vec<String> {
+    let imports = read_imports(files);
+    let mut arrows = BTreeSet::new();
+    for (from, used) in &imports {
+        let counts = |to: &&[String]| to != from && (!to.starts_with(from) || from[0] == "audit");
+        let targets = used.iter().filter_map(|path| find_owner(&imports, path));
+        arrows.extend(targets.filter(counts).map(|to| (&from[..], to)));
     }
 
     // An import is part of no circle if none leads to it, or none continues it.
-    for _ in &files {
-        let (sources, targets): (BTreeSet<_>, BTreeSet<_>) = imports.iter().copied().unzip();
-        imports.retain(|(from, to)| targets.contains(from) && sources.contains(to));
+    loop {
+        let count = arrows.len();
+        let (sources, targets): (BTreeSet<_>, BTreeSet<_>) = arrows.iter().copied().unzip();
+        arrows.retain(|(from, to)| targets.contains(from) && sources.contains(to));
+        if arrows.len() == count {
+            break;
+        }
     }
-    imports.iter().map(|(from, to)| format!("{from}: its import of {to} is part of a circle")).collect()
+    let describe = |(from, to): &(&[String], &[String])| {
+        format!("src/{}: its import of src/{} is part of a circle, or lies between two", from.join("/"), to.join("/"))
+    };
+    arrows.iter().map(describe).collect()
 }
 
 /// Returns the lines inside `impl TYPE` blocks, with their numbers. This relies on rustfmt's layout.

@@ -113,19 +113,21 @@ fn method_call_into_higher_layer_is_detected() {
 }
 
 #[test]
-fn import_circle_in_the_audit_is_detected() {
-    // Each case has the texts of three files, and the number of imports in their circle.
+fn import_circle_is_detected() {
+    // Each case has a folder, the texts of its three files, and the number of imports in their circle.
     let plants = [
-        (["", "use super::two::Two;", "use crate::audit::checks::one::One;"], 2),
-        (["use one::One;", "use super::two::Two;", "use super::Shared;"], 3),
-        (["use one::One;", "use super::two::Two;", "mod tests { use super::*; }"], 0),
+        ("grpc/net", ["", "use super::two::Two;", "use crate::grpc::net::one::One;"], 2),
+        ("grpc/net", ["mod one;\npub use one::One;", "use super::two::Two;", "use super::One;"], 2),
+        ("grpc/net", ["mod one;\nuse one::One;", "use super::two::Two;", "use super::Shared;"], 0),
+        ("audit/checks", ["mod one;\nuse one::One;", "use super::two::Two;", "use super::Shared;"], 3),
+        ("audit/checks", ["mod one;\nuse one::One;", "use super::two::Two;", "mod tests { use super::*; }"], 0),
     ];
 
-    for (texts, count) in plants {
-        let paths = ["mod", "one", "two"].map(|name| format!("src/audit/checks/{name}.rs"));
+    for (folder, texts, count) in plants {
+        let paths = ["mod", "one", "two"].map(|name| format!("src/{folder}/{name}.rs"));
         let all = circle_violations(&paths.into_iter().zip(texts.map(str::to_owned)).collect::<Vec<_>>());
 
-        assert_eq!(all.len(), count, "{texts:?}: {all:?}");
+        assert_eq!(all.len(), count, "{folder}: {texts:?}: {all:?}");
     }
 }
 

@@ -7,7 +7,6 @@ pub mod chips;
 pub mod columns;
 pub mod conduct;
 pub mod decks;
-pub mod internal_payments;
 pub mod log;
 pub mod missing;
 pub mod pins;

@@ -1,4 +1,4 @@
-//! Checks that each transfer at a table matches the table record that caused it.
+//! Checks that each transfer matches its other side: a table's record, or the second wallet of an internal payment.
 
 use super::chips::compare_currency;
 use crate::audit::context::{CLOCK_GAP, Findings, Inputs, format_list};
@@ -6,7 +6,7 @@ use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::Currency;
 use crate::ledger::{TableId, Transfer, transfer_of};
 use crate::record::{Origin, Seq, TableRecord, WalletRecord};
-use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
+use crate::store::{RequestKey, StoreError, StoredTransfer, TransferQuery, TransferScope};
 
 /// Checks that a table record and the wallet record of its transfer come from the same request.
 pub fn check_transfer_request_matches(record: &TableRecord, transfer: Option<&StoredTransfer>) -> Result<(), String> {
@@ -68,6 +68,34 @@ pub async fn compare_with_table(
     let claim_count = claims.iter().filter(|row| row.transfer.kind.table() == Some((table, seq))).count();
     if !is_expected || claim_count != 1 {
         let what = format!("it is not the transfer of record {} of table {table}", seq.0);
+        findings.add(Finding::Record { at, what });
+    }
+    Ok(())
+}
+
+// Checks that each internal payment is in both wallets.
+//
+// A dealer commits both sides together, so one alone is a finding, whatever its time. Without this check, a forged
+// side in each of two wallets could move chips between them while all totals still balance.
+
+/// Compares a side of an internal payment with the other one. The replay of the other wallet vouches for that
+/// record and its row. Does nothing for any other transfer.
+pub async fn check_other_side(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    at: FindingLocation,
+    WalletRecord { origin, transfer, .. }: &WalletRecord,
+) -> Result<(), StoreError> {
+    let Some((expected, purpose)) = transfer.other_side().zip(transfer.kind.purpose()) else { return Ok(()) };
+
+    let key = RequestKey { actor: origin.actor.clone(), id: origin.request_id.clone() };
+    let found = inputs.store.wallet_request(&expected.wallet(), &key).await;
+    let found = findings.report_if_corrupt(&at, found)?.flatten();
+    let found = found.and_then(|row| WalletRecord::decode(&row.bytes).ok());
+
+    if !found.is_some_and(|other| other.transfer == expected && other.origin == *origin) {
+        let payer = purpose.parties().0.describe();
+        let what = format!("it is a payment from {payer}, but no record of {} matches it", expected.player);
         findings.add(Finding::Record { at, what });
     }
     Ok(())

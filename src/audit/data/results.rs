@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::finding::{Finding, FindingLocation};
-use super::warning::{AuditWarning, WarningKind};
+use super::finding::{AuditWarning, Finding, FindingLocation, WarningKind};
 
 /// Counts of what an audit has checked so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -5,11 +5,9 @@ use std::sync::Arc;
 
 use super::prefetch::Prefetched;
 use crate::audit::checks::answers::DealerAnswers;
-use crate::audit::checks::books::BooksEntry;
-use crate::audit::checks::books::closed::ClosedBooksCheck;
-use crate::audit::checks::books::replayed::ReplayedBooks;
+use crate::audit::checks::books::{BooksEntry, ClosedBooksCheck, ReplayedBooks};
 use crate::audit::checks::decks::lost::LostDecks;
-use crate::audit::checks::log::sequence::{ComparedLeaves, LeafPosition};
+use crate::audit::checks::log::leaves::{ComparedLeaves, LeafPosition};
 use crate::audit::checks::reports::ExpectedReports;
 use crate::audit::checks::staff::exclusions::Exclusions;
 use crate::audit::checks::staff::records::StaffHistory;

@@ -3,11 +3,10 @@
 use super::job::ReplayJob;
 use crate::audit::checks::books::BooksEntry;
 use crate::audit::checks::chips::compare_wallet;
-use crate::audit::checks::internal_payments::check_other_side;
-use crate::audit::checks::log::sequence::{ComparedLeaves, LeafSequence};
+use crate::audit::checks::log::leaves::{ComparedLeaves, LeafSequence};
 use crate::audit::checks::log::series::LeafSeries;
 use crate::audit::checks::pins::PinnedColumn;
-use crate::audit::checks::transfers::compare_with_table;
+use crate::audit::checks::transfers::{check_other_side, compare_with_table};
 use crate::audit::context::{Inputs, PAGE, Rows};
 use crate::audit::data::{Finding, FindingLocation, WalletBaseline};
 use crate::engine::Chips;

@@ -6,19 +6,18 @@
 use std::collections::BTreeMap;
 
 use futures_util::FutureExt;
-use futures_util::future::join_all;
+use futures_util::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
+use tokio::runtime::{Handle, RuntimeFlavor};
 
-use super::threads::join_on_threads;
 use crate::audit::checks::chips::check_chip_totals;
-use crate::audit::checks::columns::hands::check_unique_end_numbers;
-use crate::audit::checks::decks::envelopes::check_all_deck_envelopes;
-use crate::audit::checks::decks::seeds::check_all_seeds;
-use crate::audit::checks::log::orphans::check_queued_leaves;
+use crate::audit::checks::columns::check_unique_end_numbers;
+use crate::audit::checks::decks::contents::{check_all_deck_envelopes, check_all_seeds};
+use crate::audit::checks::log::leaves::check_queued_leaves;
 use crate::audit::checks::log::tree::{HashedTree, check_tree};
 use crate::audit::checks::missing::report_orphaned_rows;
 use crate::audit::checks::unread_rows::{check_tournament_clocks, report_keys_out_of_range};
-use crate::audit::context::{Findings, Inputs, PAGE, Yielder};
+use crate::audit::context::{Findings, Inputs, PAGE, Pace, Yielder};
 use crate::audit::data::{FindingLocation, Progress};
 use crate::audit::replay::inbox::Inbox;
 use crate::audit::replay::job::{Notes, ReplayJob, Shared};
@@ -285,4 +284,21 @@ fn group_rows<T>(rows: Vec<T>, size_of: impl Fn(&T) -> u64) -> Vec<Group<T>> {
         }
     }
     groups
+}
+
+/// Awaits all `futures`, and returns their results in order. If the pace has several threads, each future gets one.
+///
+/// The futures borrow the audit's inputs, so they cannot be tasks. The caller's task is blocked until all have ended.
+pub async fn join_on_threads<T: Send>(pace: Pace, futures: Vec<BoxFuture<'_, T>>) -> Vec<T> {
+    let runtime = Handle::current();
+    if pace.threads == 1 || futures.len() <= 1 || runtime.runtime_flavor() != RuntimeFlavor::MultiThread {
+        return join_all(futures).await;
+    }
+
+    tokio::task::block_in_place(|| {
+        std::thread::scope(|scope| {
+            let threads: Vec<_> = futures.into_iter().map(|future| scope.spawn(|| runtime.block_on(future))).collect();
+            threads.into_iter().map(|thread| thread.join().unwrap_or_else(|it| std::panic::resume_unwind(it))).collect()
+        })
+    })
 }

@@ -2,7 +2,6 @@
 
 mod jobs;
 mod sweep;
-mod threads;
 
 use std::mem::take;
 
@@ -13,9 +12,9 @@ use parking_lot::Mutex;
 use sweep::{SweepResults, sweep_tables};
 
 use super::checks::answers::DealerAnswers;
-use super::checks::books::replayed::ReplayedBooks;
-use super::checks::decks::seeds::SEED_WINDOW;
-use super::checks::log::orphans::report_unmatched_leaves;
+use super::checks::books::ReplayedBooks;
+use super::checks::decks::contents::SEED_WINDOW;
+use super::checks::log::leaves::report_unmatched_leaves;
 use super::checks::log::stored_checkpoint::check_stored_checkpoint;
 use super::checks::log::tree::read_log_state;
 use super::checks::missing::{report_missing_partitions, report_missing_rows};

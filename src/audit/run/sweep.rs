@@ -15,9 +15,8 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::jobs::{JobResults, Runner, SweptTables, TableRow};
-use super::threads::join_on_threads;
-use crate::audit::checks::decks::envelopes::check_envelope;
+use super::jobs::{JobResults, Runner, SweptTables, TableRow, join_on_threads};
+use crate::audit::checks::decks::contents::check_envelope;
 use crate::audit::context::Inputs;
 use crate::audit::replay::inbox::{Delivery, Inbox, RangePermit};
 use crate::audit::replay::prefetch::{Prefetched, unless_damaged};

@@ -12,8 +12,7 @@ use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::history::{ReportedWarnings, State};
-use super::run::HouseIdentity;
-use super::saved_findings::SavedFinding;
+use super::saved_findings::{HouseIdentity, SavedFinding};
 use crate::audit::context::Extent;
 use crate::audit::data::{
     CHECKS_VERSION, ClosedBooks, MIN_CHECKS_VERSION, OpenedDecks, Pins, Segments, StaffRecordVersion, TableBaseline,

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 
 use anyhow::ensure;
 
-use super::run::{CompletedRun, HouseIdentity};
-use super::saved_findings::{ListedFindings, SavedFindings};
+use super::saved_findings::{CompletedRun, HouseIdentity, ListedFindings, SavedFindings};
 use crate::audit::context::Extent;
 use crate::audit::data::Baselines;
 use crate::record::Micros;

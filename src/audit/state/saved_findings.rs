@@ -1,19 +1,26 @@
-//! The findings saved in a state file. A finding stays there until a full check clears it. Until then it fails every
-//! run, unless the auditor has acknowledged it.
+//! The findings saved in a state file, and the hashes that identify the acknowledged ones. A finding stays there until
+//! a full check clears it. Until then it fails every run, unless the auditor has acknowledged it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, bail, ensure};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
 
-use super::finding_hash;
-use super::run::CompletedRun;
 use crate::audit::checks::decks::lost::{LOST_DECKS, UNCHECKED_DECKS};
 use crate::audit::checks::log::signature::FALSE_SIGNATURE;
 use crate::audit::checks::reports::REBUILD_REPORTS;
 use crate::audit::context::{Extent, Scope};
-use crate::pb::{self, FindingType};
-use crate::store::{Store, StoreError};
+use crate::audit::data::Baselines;
+use crate::engine::{Currency, PlayerId};
+use crate::evidence::{Checkpoint, TreeHash};
+use crate::ledger::{PlayerResult, TableId, WalletKey};
+use crate::pb;
+use crate::pb::FindingType;
+use crate::record::{ChainedRecord, Seq};
+use crate::replay::PlayedHand;
+use crate::store::{Store, StoreError, StoredRecord, TransferQuery, TransferScope};
 
 /// The maximum number of unacknowledged findings to save. This bounds the file's size, since losing a month of records
 /// causes one finding for each hand.
@@ -103,9 +110,9 @@ impl SavedFindings {
     pub async fn reword(&mut self, store: &dyn Store, texts: &BTreeMap<String, String>) -> Result<(), StoreError> {
         for saved in &mut self.0 {
             let Some(text) = texts.get(&saved.finding.text) else { continue };
-            let former_hash = finding_hash::compute_finding_hash(store, &saved.finding).await?;
+            let former_hash = compute_finding_hash(store, &saved.finding).await?;
             saved.finding.text.clone_from(text);
-            let present_hash = finding_hash::compute_finding_hash(store, &saved.finding).await?;
+            let present_hash = compute_finding_hash(store, &saved.finding).await?;
 
             if let Some(acknowledgement) = &mut saved.acknowledgement
                 && former_hash.as_ref() == Some(&acknowledgement.hash)
@@ -184,7 +191,7 @@ impl SavedFindings {
     /// Hashes each finding together with its currently stored records.
     pub async fn compute_hashes(&mut self, store: &dyn Store) -> Result<(), StoreError> {
         for saved in self.0.iter_mut().filter(|saved| !saved.is_overflow_marker()) {
-            saved.hash = finding_hash::compute_finding_hash(store, &saved.finding).await?;
+            saved.hash = compute_finding_hash(store, &saved.finding).await?;
         }
         Ok(())
     }
@@ -344,4 +351,140 @@ pub fn parse_reason(text: &str) -> Result<String, String> {
         return Err(format!("expected 1 to {MAX_REASON_CHARS} characters"));
     }
     Ok(reason.to_owned())
+}
+
+// Computes the hash that identifies an acknowledged finding. It covers the finding's text, which includes its location
+// and values, and the records at that location. State files store these hashes, so the encoding must not change.
+
+/// Returns the hex hash of a finding and its currently stored records, or `None` if those records are corrupt.
+async fn compute_finding_hash(store: &dyn Store, finding: &pb::Finding) -> Result<Option<String>, StoreError> {
+    let mut hasher = FindingHasher { store, hash: Sha256::new() };
+    hasher.add_bytes(&finding.text);
+    match hasher.add_referenced_records(finding).await {
+        Err(StoreError::Corrupt(_)) => Ok(None),
+        added => added.map(|()| Some(hex::encode(hasher.hash.finalize()))),
+    }
+}
+
+struct FindingHasher<'a> {
+    store: &'a dyn Store,
+    hash: Sha256,
+}
+
+impl FindingHasher<'_> {
+    async fn add_referenced_records(&mut self, finding: &pb::Finding) -> Result<(), StoreError> {
+        let before = u64::from(finding.seq.unsigned_abs()).checked_sub(1).map(Seq);
+        let wallet = PlayerId::new_owner(&finding.player_id).zip(Currency::new(&finding.currency));
+
+        match (Uuid::try_parse(&finding.table_id).map(|id| TableId(id.into_bytes())), wallet, before) {
+            (Ok(table), ..) if !finding.hand_id.is_empty() => self.add_hand(table, finding).await,
+            (Ok(table), _, Some(before)) => {
+                for record in self.store.table_records(table, before, 1).await? {
+                    self.add_record(&record);
+                }
+                self.add_transfer(TransferScope::Table(table), before).await
+            }
+            (_, Some((player, currency)), Some(before)) => {
+                self.add_transfer(TransferScope::wallet(WalletKey::new(&player, &currency)), before).await
+            }
+            // The finding does not refer to a record. It may be about a balance or a total, for example.
+            _ => Ok(()),
+        }
+    }
+
+    async fn add_hand(&mut self, table: TableId, finding: &pb::Finding) -> Result<(), StoreError> {
+        let previous_number = finding.hand_number.unsigned_abs().saturating_sub(1);
+        let hands = self.store.hands_of(table, previous_number, 1).await?;
+        let Some(hand) = hands.iter().find(|hand| hand.id.to_string() == finding.hand_id) else { return Ok(()) };
+        let records: Vec<ChainedRecord> = hand.records.iter().map(|row| row.record.clone()).collect();
+
+        // Hash all records if the finding has no `seq`, or if the hand is damaged. An audit stops at a damaged record,
+        // so only this hash can detect a change to a later one. Otherwise leave out the records after the finding,
+        // because an open hand may still get more records.
+        let covers_all = finding.seq == 0 || PlayedHand::replay(hand.id, &records).is_err();
+        for row in hand.records.iter().filter(|row| covers_all || row.record.seq.0 <= finding.seq.unsigned_abs().into())
+        {
+            self.add_record(row);
+        }
+        if covers_all {
+            for PlayerResult { player, seat, put_in, won, rake } in &hand.results {
+                self.add_bytes(format!("{player} {seat} {put_in} {won} {rake}"));
+            }
+        }
+
+        // Hash the deck only for findings about the deck, because a key rotation re-encrypts it.
+        if finding.r#type() == FindingType::Deck
+            && let Some(deck) = self.store.deck(hand.id).await?
+        {
+            self.add_bytes(&deck.key_id);
+            self.add_bytes(&deck.sealed);
+        }
+        Ok(())
+    }
+
+    /// Hashes the transfer of the record that follows `before`, if that record has one.
+    async fn add_transfer(&mut self, of: TransferScope, before: Seq) -> Result<(), StoreError> {
+        let query = TransferQuery::all(of);
+        let rows = self.store.transfers(&query, Some(before), 1).await?;
+        for row in rows.iter().filter(|row| query.of.position(row) == before.next()) {
+            self.add_record(&row.stored);
+            self.add_bytes(row.transfer.to_string());
+        }
+        Ok(())
+    }
+
+    /// Hashes a record's bytes as well as its stored hash, because an attacker can change the bytes and leave the hash.
+    fn add_record(&mut self, StoredRecord { record, stored_at, request }: &StoredRecord) {
+        self.add_bytes(format!("{} {} {}", record.seq.0, record.hash, stored_at.0));
+        self.add_bytes(&record.bytes);
+        if let Some(request) = request {
+            self.add_bytes(&request.actor);
+            self.add_bytes(&request.id);
+        }
+    }
+
+    fn add_bytes(&mut self, bytes: impl AsRef<[u8]>) {
+        self.hash.update((bytes.as_ref().len() as u64).to_be_bytes());
+        self.hash.update(bytes);
+    }
+}
+
+/// A completed run of `reconcile`.
+pub struct CompletedRun<'a> {
+    pub extent: Extent,
+    pub scope: &'a Scope,
+    /// When the run started, in RFC 3339 format.
+    pub began_at: String,
+    pub house: HouseIdentity,
+    pub findings: Vec<pb::Finding>,
+    pub summary: pb::ReconcileSummary,
+    pub baselines: Option<Baselines>,
+}
+
+impl CompletedRun<'_> {
+    pub fn has_compared_reports(&self) -> bool {
+        self.summary.coverage.is_some_and(|coverage| coverage.report_leaf_count.is_some())
+    }
+}
+
+/// Identifies the house that a state file belongs to. One matching field is enough, because a new key can change the
+/// log's name, and tampering can change the log's first leaf.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct HouseIdentity {
+    pub(super) origin: Option<String>,
+    pub(super) first_leaf: Option<String>,
+}
+
+impl HouseIdentity {
+    pub async fn read(store: &dyn Store) -> Result<HouseIdentity, StoreError> {
+        let log = store.parts().log;
+        let note = match log.read_log_state().await {
+            // Ignore the corruption here, because the audit reports it as a finding.
+            Err(StoreError::Corrupt(_)) => None,
+            state => state?.checkpoint,
+        };
+        let origin = note.and_then(|note| Some(note.parse::<Checkpoint>().ok()?.origin().to_owned()));
+        let first_leaf = log.leaves(0..1).await?.first().map(|leaf| TreeHash::of_leaf(&leaf.bytes).to_string());
+        Ok(HouseIdentity { origin, first_leaf })
+    }
 }

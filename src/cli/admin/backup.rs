@@ -6,7 +6,7 @@ use anyhow::{Context, bail, ensure};
 use tempfile::TempPath;
 
 use crate::audit::{self, AuditResult, Progress, Report, Scope};
-use crate::cli::args::deck_check::DeckCheckArgs;
+use crate::cli::args::deck_keys::DeckCheckArgs;
 use crate::cli::args::log_keys::DefaultKeyFiles;
 use crate::cli::args::{database, room_config};
 use crate::cli::exit::{CLEAN, FINDING};

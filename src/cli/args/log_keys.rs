@@ -7,10 +7,12 @@ use anyhow::{Context, ensure};
 
 use super::verifier_keys;
 use crate::config::{DatabaseUrl, LogKeysConfig};
-use crate::evidence::{Signer, Verifier, saved};
+use crate::evidence::{Checkpoint, Signer, Verifier, saved};
 use crate::keyfile::{self, rotation};
-use crate::os::files;
-use crate::os::input;
+use crate::os::{files, input};
+use crate::record::Micros;
+use crate::store::{Store, StoreError};
+use crate::tlog;
 
 /// The error message for key files without a key that may sign.
 pub(in crate::cli) const ALL_KEYS_REPLACED: &str = "a rotation has replaced all of these log keys, so none of them may \
@@ -174,4 +176,45 @@ fn format_verifier_keys(keys: &[Signer]) -> String {
 
 fn write_durably(path: &Path, text: &str) -> anyhow::Result<()> {
     files::replace(path, text.as_bytes()).with_context(|| format!("file {}", path.display()))
+}
+
+/// The names under which a database's log was signed. The database's owner controls them, so they only select among
+/// keys that derive from the roots, which are the keys in the key file.
+#[derive(Default)]
+pub(in crate::cli) struct LogHistory {
+    checkpoint: Option<String>,
+    releases: Vec<Micros>,
+}
+
+impl LogHistory {
+    pub async fn read(store: &dyn Store) -> Result<LogHistory, StoreError> {
+        let parts = store.parts();
+        let checkpoint = parts.log.read_log_state().await?.checkpoint;
+        Ok(LogHistory { checkpoint, releases: parts.stamps.read_stamps().await?.releases })
+    }
+
+    /// Returns the stored checkpoint, unless it is missing or damaged.
+    pub fn checkpoint(&self) -> Option<Checkpoint> {
+        self.checkpoint.as_deref()?.parse().ok()
+    }
+
+    /// Returns the keys that can continue the stored checkpoint.
+    pub fn current_keys(&self, roots: &[Signer]) -> Vec<Signer> {
+        tlog::keys_for_checkpoint(roots, self.checkpoint.as_deref())
+    }
+
+    pub fn current_verifiers(&self, roots: &[Signer]) -> Vec<Verifier> {
+        self.current_keys(roots).iter().map(|key| key.verifier().clone()).collect()
+    }
+
+    /// Returns the current verifier keys, followed by those from before each restore.
+    pub fn all_verifiers(&self, roots: &[Signer]) -> Vec<Verifier> {
+        let earlier = tlog::verifiers_for_releases(roots, &self.releases);
+        verifier_keys::deduplicate(self.current_verifiers(roots).into_iter().chain(earlier))
+    }
+
+    /// Whether the current key of one of the roots has signed the stored checkpoint.
+    pub fn is_signed_by(&self, roots: &[Signer]) -> bool {
+        self.checkpoint().is_some_and(|checkpoint| checkpoint.verify(&self.current_verifiers(roots)).is_ok())
+    }
 }

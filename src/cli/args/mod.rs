@@ -3,27 +3,25 @@
 pub(super) mod access;
 pub(super) mod currencies;
 pub(super) mod database;
-pub(super) mod database_guard;
-pub(super) mod deck_check;
 pub(super) mod deck_keys;
 pub(super) mod error_hints;
 pub(super) mod file_kinds;
-pub(super) mod listen;
 pub(super) mod live_room;
-pub(super) mod log_history;
 pub(super) mod log_keys;
-pub(super) mod period;
 pub(super) mod room_config;
-pub(super) mod staff;
 pub(super) mod times;
 pub(super) mod verifier_keys;
 pub(super) mod witness;
-pub(super) mod zone;
 
+use std::net::SocketAddr;
+
+use tokio::net::TcpListener;
 pub(super) use verifier_keys::VerifierKeys;
 
+use crate::cli::output::replace_error_message;
 use crate::engine::{Currency, PlayerId};
 use crate::ledger::TableId;
+use crate::world::World;
 
 pub(super) fn parse_player(text: &str) -> Result<PlayerId, String> {
     PlayerId::new(text).ok_or_else(|| "expected 1 to 64 printable ASCII characters without spaces".to_owned())
@@ -54,4 +52,26 @@ pub(super) fn parse_currency(text: &str) -> Result<Currency, String> {
 pub(super) fn parse_chips(text: &str) -> Result<i64, &'static str> {
     let chips = text.parse().ok().filter(|chips| *chips > 0);
     chips.ok_or("expected a positive whole number of chips without separators, such as 1500")
+}
+
+pub(in crate::cli) fn new_request_id() -> anyhow::Result<String> {
+    let random: [u8; 32] = World::system().random()?;
+    Ok(hex::encode(random))
+}
+
+/// Binds `address`. The error calls it `name`, and says that `option` changes it.
+pub(in crate::cli) async fn bind_listener(
+    address: SocketAddr,
+    name: &str,
+    option: &str,
+) -> anyhow::Result<TcpListener> {
+    TcpListener::bind(address).await.map_err(|error| {
+        let remedy = if error.kind() == std::io::ErrorKind::AddrInUse {
+            format!("Stop the program that uses this port, or choose another one with {option} IP:PORT")
+        } else {
+            format!("Give {option} an address of this machine, and a port that this user may open")
+        };
+        let message = format!("{name} {address}: {error}. {remedy}");
+        replace_error_message(&error.into(), message)
+    })
 }

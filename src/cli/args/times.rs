@@ -1,4 +1,4 @@
-//! Parses times as users type them, and resolves them to periods in a time zone.
+//! The options that select a period and a time zone, and the times in them as users type them.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,7 +8,9 @@ use jiff::civil::{Date, DateTime};
 use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{Span, Timestamp, ZonedDateTime};
 
-use super::zone;
+use crate::cli::output::{advise, warn};
+use crate::os;
+use crate::os::input;
 use crate::world::World;
 
 /// Returns the current time in `zone`.
@@ -113,7 +115,7 @@ fn parse_span(text: &str) -> Option<Span> {
 
 impl Time {
     pub fn resolve(self, now: &ZonedDateTime) -> anyhow::Result<Timestamp> {
-        let (zone, name) = (now.time_zone(), zone::name(now.time_zone()));
+        let (zone, name) = (now.time_zone(), name(now.time_zone()));
         let time = match self {
             // If a clock change skips midnight, this gives the first time after the gap.
             Time::StartOf(day) => zone.to_timestamp(day.resolve_date(now)?.at(0, 0, 0, 0)),
@@ -183,7 +185,7 @@ impl fmt::Display for Period {
             [None, Some(until)] => write!(out, "until {until}"),
             [None, None] => write!(out, "all time"),
         }?;
-        write!(out, " ({})", zone::name(&self.zone))
+        write!(out, " ({})", name(&self.zone))
     }
 }
 
@@ -191,6 +193,102 @@ impl fmt::Display for Period {
 pub(in crate::cli) fn format_local_time(time: Timestamp, zone: &TimeZone) -> String {
     let is_ambiguous = zone.to_ambiguous_timestamp(zone.to_datetime(time)).is_ambiguous();
     time.to_zoned_datetime(zone.clone()).strftime(if is_ambiguous { "%F %H:%M%:z" } else { "%F %H:%M" }).to_string()
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct PeriodArgs {
+    /// The start of the period: 2027-01-31, "2027-01-31 18:00", today, yesterday, 7d, 12h, or RFC 3339.
+    #[arg(long, value_name = "TIME")]
+    from: Option<Time>,
+    /// The end of the period, exclusive. A date means the start of that day, so the day itself is excluded.
+    #[arg(long, value_name = "TIME")]
+    until: Option<Time>,
+    /// Select one whole day: 2027-01-31, today or yesterday. Any other time, such as 7d, selects the day it falls on.
+    #[arg(long, value_name = "DAY", conflicts_with_all = ["from", "until"])]
+    day: Option<Time>,
+    #[command(flatten)]
+    zone: ZoneArgs,
+}
+
+impl PeriodArgs {
+    /// Whether an option limits the period.
+    pub const fn is_limited(&self) -> bool {
+        self.from.is_some() || self.until.is_some() || self.day.is_some()
+    }
+
+    /// Resolves the options to a period, relative to the current time.
+    pub fn resolve(&self, is_zone_shown: bool) -> anyhow::Result<Period> {
+        let now = now_in(self.zone.resolve(is_zone_shown))?;
+        match self.day {
+            Some(day) => Period::day_containing(day, &now),
+            None => Period::between(self.from, self.until, &now),
+        }
+    }
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub(in crate::cli) struct ZoneArgs {
+    /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
+    #[arg(long, value_name = "ZONE", value_parser = parse)]
+    time_zone: Option<TimeZone>,
+}
+
+impl ZoneArgs {
+    pub fn resolve(&self, is_zone_shown: bool) -> TimeZone {
+        let time_zone = self.time_zone.clone().unwrap_or_else(system_zone);
+        // If the output does not state its time zone, as CSV does not, tell a user at a terminal.
+        if !is_zone_shown && self.time_zone.is_none() {
+            advise(&format!("times and days are in {}", name(&time_zone)));
+        }
+        time_zone
+    }
+}
+
+// Determines the time zone. The zone must have an IANA name, because the service uses that name for daily totals.
+
+/// Parses the value of `--time-zone`.
+pub(in crate::cli) fn parse(name: &str) -> Result<TimeZone, &'static str> {
+    let zone = TimeZone::get(name.trim()).ok().filter(|zone| zone.iana_name().is_some());
+    zone.ok_or("expected the name of a time zone, such as Europe/Berlin, America/New_York or UTC")
+}
+
+/// Returns the zone's IANA name, such as `Europe/Berlin`.
+pub(in crate::cli) fn name(zone: &TimeZone) -> &str {
+    zone.iana_name().unwrap_or("UTC")
+}
+
+/// Returns this machine's time zone. If its name cannot be determined, prints a warning and returns UTC.
+pub(in crate::cli) fn system_zone() -> TimeZone {
+    const LOCAL: &str = "/etc/localtime";
+    let setting = std::env::var("TZ").unwrap_or_else(|_| os::time_zone_setting());
+    let setting = setting.trim_start_matches(':');
+    if setting.is_empty() || (setting == LOCAL && !std::path::Path::new(LOCAL).exists()) {
+        return TimeZone::UTC;
+    }
+
+    if let Some(zone) = zone_from_path(setting) {
+        return zone;
+    }
+    if let Ok(target) = std::fs::canonicalize(setting)
+        && let Some(zone) = target.to_str().and_then(zone_from_path)
+    {
+        return zone;
+    }
+    // Where `/etc/localtime` is a copy rather than a link, some systems store the name in `/etc/timezone`.
+    if let Ok(name) = input::read_text("/etc/timezone")
+        && setting == LOCAL
+        && let Ok(zone) = parse(&name)
+    {
+        return zone;
+    }
+
+    warn(&format!("warning: {setting} does not name a time zone, so UTC is used: choose one with --time-zone"));
+    TimeZone::UTC
+}
+
+/// Returns the zone named by the longest suffix of `path` that is a valid zone name.
+fn zone_from_path(path: &str) -> Option<TimeZone> {
+    std::iter::successors(Some(path), |rest| Some(rest.split_once('/')?.1)).find_map(|rest| parse(rest).ok())
 }
 
 #[cfg(test)]

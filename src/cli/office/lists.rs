@@ -7,8 +7,8 @@ use super::options::{Format, ListArgs, ListCurrencyArgs};
 use super::printer::ListLayout;
 use super::service::{Pages, Service, ServiceArgs};
 use crate::cli::args::currencies::SelectedCurrency;
-use crate::cli::args::period::PeriodArgs;
-use crate::cli::args::{parse_owner, zone};
+use crate::cli::args::times::PeriodArgs;
+use crate::cli::args::{parse_owner, times};
 use crate::cli::output::{advise, warn};
 use crate::client::ListCall;
 use crate::engine::PlayerId;
@@ -354,7 +354,7 @@ pub(in crate::cli) struct TableHistoryArgs {
     #[arg(value_name = "TABLE")]
     table: String,
     /// The time zone for all times, such as Europe/Berlin. The default is this machine's time zone.
-    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    #[arg(long, value_name = "ZONE", value_parser = times::parse)]
     time_zone: Option<TimeZone>,
     #[command(flatten)]
     list: ListArgs,
@@ -369,7 +369,7 @@ pub(in crate::cli) async fn list_table_history(args: &TableHistoryArgs) -> anyho
     let mut names = TableNames::default();
     names.look_up(&service, vec![table_id.clone()]).await?;
     let layout = ListLayout::new(&format!("History of table {}", names.label(&table_id)), None)
-        .with_time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
+        .with_time_zone(args.time_zone.clone().unwrap_or_else(times::system_zone));
     let request = pb::ListTableChangesRequest { table_id, ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
     layout.print(args.list.format(), records::TABLE_CHANGES, pages, Ok).await
@@ -387,7 +387,7 @@ pub(in crate::cli) struct StaffRecordsArgs {
     #[arg(long)]
     subject: Option<String>,
     /// The time zone for all times, such as Europe/Berlin. The default is this machine's time zone.
-    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    #[arg(long, value_name = "ZONE", value_parser = times::parse)]
     time_zone: Option<TimeZone>,
     /// Add the case ID and status columns to CSV output. Text and JSON output always include them.
     #[arg(long)]
@@ -409,7 +409,7 @@ pub(in crate::cli) async fn list_staff_records(args: &StaffRecordsArgs) -> anyho
     let request =
         pb::ListStaffRecordsRequest { subject: args.subject.clone().unwrap_or_default(), ..Default::default() };
     let (_, pages) = service.list(request, args.list.limit()).await?;
-    let layout = layout.with_time_zone(args.time_zone.clone().unwrap_or_else(zone::system_zone));
+    let layout = layout.with_time_zone(args.time_zone.clone().unwrap_or_else(times::system_zone));
     let columns = records::staff_record_columns(args.with_cases || !matches!(args.list.format(), Format::Csv));
     layout.print(args.list.format(), columns, pages, Ok).await
 }

@@ -9,8 +9,8 @@ use super::names::TableNames;
 use super::options::Format;
 use super::service::{Pages, Service};
 use crate::cli::args::currencies::SelectedCurrency;
+use crate::cli::args::times;
 use crate::cli::args::times::{Period, format_local_time};
-use crate::cli::args::zone;
 use crate::cli::exit::{CLEAN, UNAVAILABLE, UNUSABLE};
 use crate::cli::output::{advise, warn, warn_if_capped, write};
 use crate::client::ListCall;
@@ -104,23 +104,23 @@ impl ListLayout {
         let [from, until] = period.bounds().map(|time| Cell::time(time).to_json(&period.zone, &self.names.by_id));
         let layout = ListLayout { title: format!("{}, {period}", self.title), zone: period.zone.clone(), ..self };
         layout
-            .with_json_field("time_zone", zone::name(&period.zone))
+            .with_json_field("time_zone", times::name(&period.zone))
             .with_json_field("from", from)
             .with_json_field("until", until)
     }
 
     /// Sets the time of a list that describes one moment.
     pub fn with_time(self, time: Timestamp, zone: TimeZone) -> ListLayout {
-        let title = format!("{}, at {} ({})", self.title, format_local_time(time, &zone), zone::name(&zone));
+        let title = format!("{}, at {} ({})", self.title, format_local_time(time, &zone), times::name(&zone));
         let time = Cell::Time(time).to_json(&zone, &self.names.by_id);
-        let layout = self.with_json_field("time_zone", zone::name(&zone)).with_json_field("time", time);
+        let layout = self.with_json_field("time_zone", times::name(&zone)).with_json_field("time", time);
         ListLayout { title, zone, ..layout }
     }
 
     /// Sets the time zone of a list that shows times but has no period.
     pub fn with_time_zone(self, zone: TimeZone) -> ListLayout {
-        let title = format!("{}, times in {}", self.title, zone::name(&zone));
-        let layout = self.with_json_field("time_zone", zone::name(&zone));
+        let title = format!("{}, times in {}", self.title, times::name(&zone));
+        let layout = self.with_json_field("time_zone", times::name(&zone));
         ListLayout { title, zone, ..layout }
     }
 

@@ -4,8 +4,7 @@ use clap::builder::NonEmptyStringValueParser;
 
 use super::names::resolve_table_id;
 use super::service::{Service, ServiceArgs};
-use crate::cli::args::staff::new_request_id;
-use crate::cli::args::{parse_chips, parse_currency, parse_player};
+use crate::cli::args::{new_request_id, parse_chips, parse_currency, parse_player};
 use crate::cli::exit::{CLEAN, UNAVAILABLE, exit_code};
 use crate::cli::output::warn;
 use crate::engine::{Currency, PlayerId};

@@ -5,8 +5,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::live_room;
-use crate::cli::args::parse_chips;
+use crate::cli::args::{live_room, parse_chips};
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::cli::signals::stop_signal;

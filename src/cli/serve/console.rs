@@ -9,8 +9,7 @@ use jiff::tz::TimeZone;
 
 use super::{connections, process};
 use crate::cli::args::error_hints::{ConnectionOptionSet, Target};
-use crate::cli::args::listen::bind_listener;
-use crate::cli::args::{VerifierKeys, zone};
+use crate::cli::args::{VerifierKeys, bind_listener, times};
 use crate::cli::console_server;
 use crate::cli::exit::CLEAN;
 use crate::cli::signals::stop_signal;
@@ -60,7 +59,7 @@ pub(in crate::cli) struct ConsoleArgs {
     verifier_keys: VerifierKeys,
 
     /// The time zone for all times and dates, such as Europe/Berlin. The default is this machine's time zone.
-    #[arg(long, value_name = "ZONE", value_parser = zone::parse)]
+    #[arg(long, value_name = "ZONE", value_parser = times::parse)]
     time_zone: Option<TimeZone>,
 
     /// The maximum number of connections from browsers.
@@ -198,7 +197,7 @@ impl BoundConsole {
 
     pub async fn serve(self, verifier_keys: LateKeys, zone: Option<TimeZone>, stop: impl Future<Output = ()>) {
         let BoundConsole { site, pool, access, .. } = self;
-        let time_zone = zone.unwrap_or_else(zone::system_zone);
+        let time_zone = zone.unwrap_or_else(times::system_zone);
         let console = Console { pool, roles: ROLES, access, verifier_keys, time_zone, world: World::system() };
         console_server::serve_until(site, Arc::new(console), stop).await;
     }

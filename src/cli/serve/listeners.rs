@@ -11,7 +11,7 @@ use tokio::time::{sleep, timeout};
 
 use super::console::{self, BoundConsole};
 use super::{connections, process};
-use crate::cli::args::listen::bind_listener;
+use crate::cli::args::bind_listener;
 use crate::cli::signals::stop_signal;
 use crate::config::ServeConfig;
 use crate::console::LateKeys;

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 
-use crate::cli::args::log_history::LogHistory;
-use crate::cli::args::log_keys::{self, DefaultKeyFiles};
+use crate::cli::args::log_keys::{self, DefaultKeyFiles, LogHistory};
 use crate::cli::args::verifier_keys;
 use crate::cli::output::format_error_chain;
 use crate::config::DatabaseUrl;

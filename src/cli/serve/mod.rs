@@ -4,37 +4,41 @@
 pub(super) mod checks;
 mod connections;
 pub(super) mod console;
-mod forgotten_config;
 pub(super) mod init;
 mod listeners;
 mod log;
 pub(super) mod process;
 pub(super) mod sandbox;
-mod start;
 mod webhooks;
 
 use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, bail};
+use checks::ValidatedConfig;
 use futures_util::FutureExt;
 use futures_util::future::{MaybeDone, OptionFuture, maybe_done};
+use listeners::{Announcer, Listeners, Stopped};
+use tokio::time::sleep;
 
 use super::args::database;
 use super::args::witness::WitnessOptions;
 use super::exit::{CLEAN, UNAVAILABLE};
+use crate::cli::args::deck_keys;
+use crate::cli::exit::is_permanent;
 use crate::config::{DatabaseUrl, ServeConfig};
-use crate::dealer::{Dealer, Decks};
+use crate::dealer::{Dealer, Decks, Limits};
+use crate::fairness::SealingKeys;
 use crate::os;
+use crate::os::shell_quote_if_needed;
 use crate::restore::WitnessFile;
-use crate::store::Writable;
+use crate::store::{Store, Writable};
 use crate::telemetry::{self, Telemetry};
-use crate::tlog::hold::Guard;
+use crate::tlog::hold::{Guard, Hold};
 use crate::webhooks::{Receiver, Webhooks};
 use crate::world::World;
-use checks::ValidatedConfig;
-use listeners::{Announcer, Listeners, Stopped};
 
 fn telemetry_settings(config: &ServeConfig) -> telemetry::Settings {
     telemetry::Settings {
@@ -70,7 +74,7 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
     }
 
     let (mut listeners, announcer) = Listeners::bind(config, callers).await?;
-    let Ok(opened) = listeners.serve_during(start::open_database(config, &url, &owner)).await else {
+    let Ok(opened) = listeners.serve_during(open_database(config, &url, &owner)).await else {
         return Ok(log_exit(Exit::Stopped, &listeners));
     };
     let (store, writable) = opened?;
@@ -82,13 +86,13 @@ async fn serve(config: &ServeConfig, checked: ValidatedConfig) -> anyhow::Result
         let witness_file = options.require_file()?;
         let world = World::system();
         database::require_unique_keys(&*store).await.with_context(|| format!("database {url}"))?;
-        let keys = start::prepare_deck_keys(&url, keys, &*store, &world).await?;
-        start::wait_while_held(&url, &*store, &guard, &announcer).await.with_context(|| format!("database {url}"))?;
+        let keys = prepare_deck_keys(&url, keys, &*store, &world).await?;
+        wait_while_held(&url, &*store, &guard, &announcer).await.with_context(|| format!("database {url}"))?;
 
         // The end of a hold changes the log keys, and preparing them may sign.
         let log_keys = log::prepare_keys(&url, log_keys, old_verifier_keys, &store, &world).await?;
         _ = announcer.console_keys.set(log_keys.house_keys);
-        let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, start::limits(config));
+        let dealer = Dealer::with_limits(Arc::clone(&store), world, keys, Decks::OsEntropy, limits(config));
         let dealer = Arc::new(dealer.with_log_keys(log_keys.signers).with_cash_currencies(config.cash_currencies()));
         dealer.set_guard(Arc::clone(&guard));
         // A first start has created its keys only now.
@@ -206,5 +210,95 @@ impl Room {
             () = keep_saving_witness => {}
         }
         Ok(())
+    }
+}
+
+const HOLD_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Opens the database. `owner` is its URL for `--migrate`.
+async fn open_database(
+    config: &ServeConfig,
+    url: &DatabaseUrl,
+    owner: &DatabaseUrl,
+) -> anyhow::Result<(Arc<dyn Store>, Option<Arc<dyn Writable>>)> {
+    if config.migrate && matches!(url, DatabaseUrl::Postgres(_)) {
+        let migrated = database::migrate_schema(owner).await?;
+        tracing::info!(from = migrated.from, to = migrated.to, "the schema is up to date");
+    }
+    database::open_unless_lost(url, &config.postgres).await
+}
+
+/// Returns the configured deck keys, or else those next to an SQLite database. Fails if the current key was retired.
+async fn prepare_deck_keys(
+    url: &DatabaseUrl,
+    configured: Option<SealingKeys>,
+    store: &dyn Store,
+    world: &World,
+) -> anyhow::Result<SealingKeys> {
+    let keys = match (configured, url.key_path()) {
+        (None, Some(path)) => deck_keys::load_or_create_keys(&path, store, world).await?,
+        (configured, _) => configured.context(deck_keys::NEEDS_KEY_FILE)?,
+    };
+
+    let current = keys.current().id();
+    let is_retired = store.old_keys().await?.get(&current.0[..]) == Some(&true);
+    anyhow::ensure!(
+        !is_retired,
+        "key {current} was retired and cannot encrypt new decks: put the new key first in --key-file"
+    );
+    Ok(keys)
+}
+
+/// Returns when the dealer may serve the database.
+///
+/// # Errors
+/// If an SQLite database is held, because `recover` can open the file only after the dealer has exited. Also if the
+/// check cannot succeed, as when a privilege is missing.
+async fn wait_while_held(
+    url: &DatabaseUrl,
+    store: &dyn Store,
+    guard: &Guard,
+    announcer: &Announcer,
+) -> anyhow::Result<()> {
+    const CANNOT_CHECK: &str = "cannot check whether the room is held";
+    let mut current_hold = None;
+    let mut has_failed = false;
+
+    loop {
+        let checked = guard.check().await;
+        let is_repeated = std::mem::replace(&mut has_failed, checked.is_err());
+        match checked {
+            Ok(None) => break,
+            Ok(Some(Hold::Copy)) if let DatabaseUrl::Sqlite(path) = url => bail!(
+                "the room is held, because this file is a copy. If it is a backup, see docs/operate/restore.md. If you \
+                 have moved the room, and nobody has played or paid since the copy was made, run `razz-dealer recover \
+                 --moved --database {}`",
+                shell_quote_if_needed(path)
+            ),
+            Ok(Some(hold)) if matches!(url, DatabaseUrl::Sqlite(_)) => bail!("{hold}"),
+            Ok(Some(hold)) if current_hold.as_ref() == Some(&hold) => {}
+            Ok(Some(hold)) => announcer.announce_hold(current_hold.insert(hold)).await,
+            // A held dealer outlasts any error, because an operator may be loading a backup or restoring the grants.
+            Err(error) if is_permanent(&error) && current_hold.is_none() => return Err(error).context(CANNOT_CHECK),
+            Err(_) if is_repeated => {}
+            Err(error) => tracing::warn!(%error, "{CANNOT_CHECK}"),
+        }
+        sleep(HOLD_CHECK_INTERVAL).await;
+    }
+
+    if current_hold.is_some() {
+        announcer.server.end_hold();
+        tracing::info!("the hold has ended");
+        // A backup that was loaded in the meantime may lack a key.
+        database::require_unique_keys(store).await?;
+    }
+    Ok(())
+}
+
+fn limits(config: &ServeConfig) -> Limits {
+    Limits {
+        cache_bytes: config.cache_mib as usize * 1024 * 1024,
+        commands: config.max_commands,
+        reads: connections::max_concurrent_reads(config),
     }
 }

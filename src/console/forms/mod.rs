@@ -1,18 +1,12 @@
 //! Forms that send commands to the dealer. A form gets its request ID when it is first shown, and keeps it through the
 //! confirmation page and any errors. A double click, a reload or a retry therefore never repeats a command.
 
-mod balance;
-mod caps;
 mod currency;
 mod form;
 mod game;
 mod hands;
-mod merge;
 mod parse;
 mod render;
-mod repeat;
-mod review;
-mod rights;
 mod seats;
 mod settings;
 mod staff;
@@ -90,8 +84,8 @@ pub(super) async fn show_form(page: &PageContext, name: &str) -> PageResult {
     }
 
     let mut details = load_subject_details(page, form).await?;
-    if review::applies_to(form) {
-        details.warning = details.settings.as_ref().and_then(caps::describe_gap).map(|gap| widgets::plain_text(&gap));
+    if settings::applies_to(form) {
+        details.warning = details.settings.as_ref().and_then(parse::describe_gap).map(|gap| widgets::plain_text(&gap));
     }
 
     values.set("request_id", page.id.clone());
@@ -119,7 +113,7 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
     // The button that the visitor pressed sets the stage. "Continue" leaves it empty.
     match values.get("stage") {
         "confirmed" => run_form(page, form).await,
-        review::STAGE if review::applies_to(form) => ask_or_run_form(page, form).await,
+        settings::STAGE if settings::applies_to(form) => ask_or_run_form(page, form).await,
         stage => {
             let details = load_subject_details(page, form).await?;
             if stage == "edit" || details.problem.is_some() {
@@ -132,8 +126,8 @@ pub(super) async fn submit_form(page: &PageContext, name: &str) -> PageResult {
 
 /// Shows the confirmation, or the form again if a wallet does not cover its amount.
 async fn ask_for_confirmation(page: &PageContext, form: &Form, mut details: subject::SubjectDetails) -> http::Response {
-    let equal_payment = repeat::warn_of_equal_payment(page, form).await;
-    if let Some(problem) = balance::find_shortfall(page, form, &details).await {
+    let equal_payment = wallets::warn_of_equal_payment(page, form).await;
+    if let Some(problem) = wallets::find_shortfall(page, form, &details).await {
         // The equal payment may be why the chips are gone.
         details.warning = equal_payment.or(details.warning);
         return render::input_page(page, form, &details, &page.params, Some(&problem));
@@ -151,7 +145,7 @@ async fn ask_for_confirmation(page: &PageContext, form: &Form, mut details: subj
 async fn ask_or_run_form(page: &PageContext, form: &Form) -> PageResult {
     let details = load_subject_details(page, form).await?;
     let about_currency = currency::ask_about_new_currency(page, form, &details.suggestions).await;
-    match review::render_question(page, form, &details) {
+    match settings::render_question(page, form, &details) {
         Ok(None) if about_currency.is_none() => run_form(page, form).await,
         Ok(about_settings) => {
             let question = html! { (about_settings.unwrap_or_default()) (about_currency.unwrap_or_default()) };
@@ -175,6 +169,6 @@ async fn show_problem(page: &PageContext, form: &Form, problem: &Problem) -> Pag
     let details = load_subject_details(page, form).await?;
     // The problem can lie in what a colleague has changed, so a settings form is brought up to date.
     let current = details.settings.as_ref().filter(|_| form.name == settings::CHANGE.name);
-    let values = current.map_or_else(|| page.params.clone(), |current| merge::merge_changes(&page.params, current));
+    let values = current.map_or_else(|| page.params.clone(), |current| settings::merge_changes(&page.params, current));
     Ok(render::input_page(page, form, &details, &values, Some(problem)))
 }

@@ -3,7 +3,7 @@
 use maud::{Html, html};
 
 use super::form::{Field, FieldKind, Form, parse_number};
-use super::review;
+use super::settings;
 use super::subject::SubjectDetails;
 use crate::client::Problem;
 use crate::console::context::PageContext;
@@ -51,8 +51,8 @@ pub fn input_page(
         p.buttons {
             @if form.needs_confirmation && !form.fields.is_empty() {
                 button.primary { "Continue" }
-            } @else if review::applies_to(form) {
-                button.primary name="stage" value=(review::STAGE) { (form.title) }
+            } @else if settings::applies_to(form) {
+                button.primary name="stage" value=(settings::STAGE) { (form.title) }
             } @else {
                 (confirm_button(form))
             }
@@ -120,7 +120,7 @@ pub fn question_page(
     let names_currency = |field: &Field| field.kind == FieldKind::Currency && subject.suggestions.has_currencies;
     let given = form.fields.iter().filter(|field| values.has(field.name) || names_currency(field));
     // "Change" would be ambiguous beside "Change the settings".
-    let back = if review::applies_to(form) { "Back to the form" } else { "Change" };
+    let back = if settings::applies_to(form) { "Back to the form" } else { "Change" };
     let content = html! {
         (question)
         @for field in given { (widgets::hidden_input(field.name, values.get(field.name))) }

@@ -2,15 +2,17 @@
 
 use maud::{Html, html};
 
-use super::balance::refuse_amount;
-use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result};
+use super::form::{Field, FieldKind, Form, Subject, parse_number, redirect_to_result, validation_error};
+use super::subject::{SubjectDetails, form_player_id};
 use crate::client::Problem;
 use crate::console::cases;
 use crate::console::context::PageContext;
+use crate::console::html::{errors, format};
 use crate::console::http::{DEFAULT_CURRENCY, PageResult, Response, redirect};
 use crate::console::suggestions::list_currencies;
-use crate::ledger::{HOUSE, PRIZE_POOL};
-use crate::pb::{self, TransferType};
+use crate::ledger::{HOUSE, PRIZE_POOL, Party};
+use crate::pb;
+use crate::pb::TransferType;
 
 /// How often a payment from a wallet is tried. Each failure means that the wallet has had another transfer.
 const MAX_ATTEMPTS: u32 = 100;
@@ -118,7 +120,7 @@ pub const PAY_GUARANTEE: Form = Form {
 };
 
 /// Returns the noun and the type of a form's payment, if it moves chips between two wallets.
-pub fn describe_internal_payment(form: &Form) -> Option<(&'static str, TransferType)> {
+fn describe_internal_payment(form: &Form) -> Option<(&'static str, TransferType)> {
     let kinds = [
         (PAY_BONUS.name, "bonus", TransferType::Bonus),
         (PAY_REFUND.name, "refund", TransferType::Refund),
@@ -133,7 +135,7 @@ pub fn describe_internal_payment(form: &Form) -> Option<(&'static str, TransferT
 }
 
 /// Returns the `player_id` of a payment's request.
-pub fn named_player(page: &PageContext, kind: TransferType) -> String {
+fn named_player(page: &PageContext, kind: TransferType) -> String {
     if kind == TransferType::Guarantee { HOUSE.to_owned() } else { page.param("player_id") }
 }
 
@@ -245,4 +247,74 @@ pub async fn redirect_to_wallet(page: &PageContext, wallet: Option<pb::Wallet>) 
     let needs_label = wallet.currency.is_empty() && list_currencies(page, &wallet.player_id).await.may_have_named();
     let currency = if needs_label { DEFAULT_CURRENCY } else { page.link_to_currency(&wallet.currency) };
     redirect_to_result(page, "/player", &[("id", &wallet.player_id), ("currency", currency)])
+}
+
+// Refuses a payment that its wallet does not cover, before the visitor is asked to confirm it. The dealer checks the
+// balance again when it books the payment.
+
+/// Returns the refusal if the form takes more chips from a wallet than that holds. If the visitor cannot read the
+/// wallet, only the dealer decides.
+pub async fn find_shortfall(page: &PageContext, form: &Form, details: &SubjectDetails) -> Option<Problem> {
+    let (field, payer) = match form.method {
+        "PayIntoPool" if form.subject == Subject::Room => ("amount", HOUSE.to_owned()),
+        "Withdraw" | "SeizeChips" | "AddChips" | "PayToHouse" | "PayIntoPool" => ("amount", form_player_id(page)),
+        "TakeSeat" => ("buy_in", form_player_id(page)),
+        "PayFromHouse" => ("amount", HOUSE.to_owned()),
+        "PayFromPool" => ("amount", PRIZE_POOL.to_owned()),
+        _ => return None,
+    };
+    let amount = parse_number(&page.params, field)?;
+
+    let request = pb::GetWalletRequest { player_id: payer.clone(), currency: details.currency(page) };
+    let wallet = call!(page, wallets.get_wallet(request)).ok()?.wallet?;
+
+    if amount <= wallet.balance {
+        None
+    } else if wallet.seq == 0 && Party::of(&payer) == Party::Player {
+        Some(validation_error(&[(field, "this player has no such wallet: check the spelling, and any currency")]))
+    } else {
+        Some(refuse_amount(field, &payer, wallet.balance))
+    }
+}
+
+fn refuse_amount(field: &str, payer: &str, balance: i64) -> Problem {
+    let wallet = match Party::of(payer) {
+        Party::Player => "the wallet",
+        Party::House => "the house's wallet",
+        Party::Pool => "the prize pool",
+    };
+    validation_error(&[(field, &errors::explain_low_balance(wallet, balance))])
+}
+
+// Warns before a payment that equals a recent one. A second form has a new request ID, so the dealer would book both.
+
+const RECENT_MS: i64 = 15 * 60 * 1000;
+/// The number of the wallet's newest transfers to search.
+const MAX_TRANSFERS: i32 = 100;
+
+/// Returns a warning if the wallet has just had a payment of the same kind and amount as the form's.
+pub async fn warn_of_equal_payment(page: &PageContext, form: &Form) -> Option<Html> {
+    let (noun, kind, is_seizure) = match form.method {
+        "Deposit" => ("deposit", TransferType::Deposit, false),
+        "Withdraw" => ("withdrawal", TransferType::Withdrawal, false),
+        "SeizeChips" => ("seizure", TransferType::Withdrawal, true),
+        _ => describe_internal_payment(form).map(|(noun, kind)| (noun, kind, false))?,
+    };
+    let amount = parse_number(&page.params, "amount")?;
+
+    let (player_id, currency) = (named_player(page, kind), page.param("currency"));
+    let request = pb::ListTransfersRequest { player_id, currency, page_size: MAX_TRANSFERS, ..Default::default() };
+    let Ok(newest) = call!(page, wallets.list_transfers(request)) else {
+        return Some(html! { "The wallet's transfers cannot be read. Check that this " (noun) " is not booked yet." });
+    };
+
+    let equal = newest.transfers.iter().find(|transfer| {
+        let is_recent = transfer.time.is_some_and(|time| page.millis_until(time) > -RECENT_MS);
+        is_recent && transfer.r#type() == kind && transfer.seized == is_seizure && transfer.amount.abs() == amount
+    })?;
+    Some(html! {
+        "An equal " (noun) " of " (format::number(amount)) " was booked at " (format::time(page, equal.time))
+        @if !equal.reference.is_empty() { ", with the reference " (format::text(&equal.reference)) }
+        ". Go on only if you mean a second one."
+    })
 }

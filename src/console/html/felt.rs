@@ -4,7 +4,7 @@ use maud::{Html, html};
 
 use super::format::{self, number};
 use super::last_actions::LastActions;
-use super::{cards, chips, rules};
+use super::{cards, terms, widgets};
 use crate::engine::Street;
 use crate::pb::{self, Coded, HandPlayerStatus as Status, HandStatus};
 
@@ -160,7 +160,7 @@ fn render_table_centre(hand: &pb::Hand, own: &str) -> Html {
     html! {
         p { "Hand " (hand.hand_number) " · " (stage) }
         @if hand.status() == HandStatus::Voided { p { "All chips went back" } } @else {
-            p.pot { (chips::pile(hand.total_pot, small_bet(hand))) "Pot " b { (number(hand.total_pot)) } }
+            p.pot { (widgets::pile(hand.total_pot, small_bet(hand))) "Pot " b { (number(hand.total_pot)) } }
             @if hand.pots.len() > 1 {
                 ul { @for (index, pot) in hand.pots.iter().enumerate() {
                     li { (format::pot_name(index, hand.pots.len())) ": " (number(pot.amount)) }
@@ -169,7 +169,7 @@ fn render_table_centre(hand: &pb::Hand, own: &str) -> Html {
         }
         @if !hand.common_card.is_empty() { p.common { "Common card " (cards::card(&hand.common_card)) } }
         p.aim { "The lowest hand wins." @if hand.pots.len() > 1 { " An all-in cannot win later bets." } }
-        @if let Some(why) = rules::explain_bring_in(hand, own) { (why) }
+        @if let Some(why) = terms::explain_bring_in(hand, own) { (why) }
     }
 }
 
@@ -211,7 +211,7 @@ fn render_seat(seat: &SeatView<'_>, hand: Option<&pb::Hand>, actions: &LastActio
                         span.acts { span { "To act" } (turn_timer(turn, seat.time_to_act_ms)) }
                     }
                     @if must_cut { span.acts { "To cut" } }
-                    @if won > 0 { span.wager.won { (chips::pile(won, small_bet)) "Wins " (number(won)) } }
+                    @if won > 0 { span.wager.won { (widgets::pile(won, small_bet)) "Wins " (number(won)) } }
                     @else if let Some(dealt) = dealt_unless_voided { (actions.label(dealt, is_playing, small_bet)) }
                 }
             }

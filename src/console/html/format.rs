@@ -6,7 +6,7 @@ use maud::{Html, html};
 use super::cards;
 use crate::console::context::PageContext;
 use crate::console::http::DEFAULT_CURRENCY;
-use crate::lists::actors;
+use crate::lists::records;
 use crate::pb::{self, ActionType, GameEventType};
 
 /// Renders user-supplied text, isolated so that it cannot change the writing direction of the surrounding text.
@@ -170,7 +170,7 @@ pub const fn increases_wager(action: ActionType) -> bool {
 
 /// Renders a note on who made a request, such as `by player ann`. Renders nothing if the dealer withheld the actor.
 pub fn actor_note(actor: Option<&pb::Actor>) -> Html {
-    html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&actors::describe_actor(actor))) } } }
+    html! { @if let Some(actor) = actor { " " small.actor { "by " (text(&records::describe_actor(actor))) } } }
 }
 
 /// Returns the button label for an action.

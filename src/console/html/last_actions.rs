@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use maud::{Html, html};
 
-use super::chips;
 use super::format::{self, number};
+use super::widgets;
 use crate::pb::{self, ActionType, GameEventType as Type};
 
 #[derive(Default)]
@@ -45,7 +45,7 @@ impl LastActions {
     pub fn label(&self, player: &pb::HandPlayer, is_playing: bool, small_bet: i64) -> Html {
         // A finished hand still contains the bets of its last round, so ignore them.
         let bet = if is_playing { player.bet } else { 0 };
-        let pile = chips::pile(bet, small_bet);
+        let pile = widgets::pile(bet, small_bet);
         let last = self.by_seat.get(&player.seat);
 
         let is_tracked = !self.is_round_over

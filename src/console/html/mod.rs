@@ -3,14 +3,11 @@
 
 pub(super) mod alerts;
 pub(super) mod cards;
-pub(super) mod charts;
-mod chips;
 pub(super) mod errors;
 pub(super) mod felt;
 pub(super) mod format;
 pub(super) mod last_actions;
 pub(super) mod links;
 pub(super) mod outcome;
-pub(super) mod rules;
 pub(super) mod terms;
 pub(super) mod widgets;

@@ -6,9 +6,7 @@ use std::collections::BTreeMap;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
-use super::{
-    books, downloads, hands, lobby, pairs, payments, player, quick_losses, results, room, staff, typos, wallets,
-};
+use super::{books, downloads, filter, hands, lobby, pairs, payments, player, results, room, staff, wallets};
 use crate::client::{Pager, Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::http::{self, PageResult};
@@ -83,14 +81,14 @@ lists! {
         => (page.hands, is_report_complete(page.coverage));
     "suspicious": reports::SUSPICIONS, reports.list_suspicious_pairs(pairs::suspicious_pairs_request(context)?)
         => (page.pairs.into_iter().flat_map(reports::suspicion_rows), is_report_complete(page.coverage));
-    "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(quick_losses::quick_losses_request(context)?)
+    "quick-losses": reports::QUICK_LOSSES, reports.list_quick_losses(pairs::quick_losses_request(context)?)
         => (page.losses, is_report_complete(page.coverage));
 }
 
 /// A file has no place for a warning, and its zeros would look like an answer.
 async fn refuse_unknown_currency(page: &PageContext) -> PageResult<()> {
     let currency = page.param("currency");
-    let warning = if currency.is_empty() { None } else { typos::check_currency(page, currency).await };
+    let warning = if currency.is_empty() { None } else { filter::check_currency(page, currency).await };
     warning.map_or(Ok(()), |why| Err(Problem::new(ProblemKind::Refused, why)))
 }
 

@@ -2,7 +2,7 @@
 
 use maud::{Html, html};
 
-use super::table::buy_in;
+use super::table::action_bar;
 use super::{lobby, room, staff};
 use crate::client::Pager;
 use crate::console::context::PageContext;
@@ -134,7 +134,7 @@ async fn render_table_entry(page: &PageContext, table: &pb::TableSummary, wallet
     let settings = table.settings.clone().unwrap_or_default();
     let path = format!("/tables/{}", table.table_id);
     let balance = wallets.iter().find(|wallet| wallet.currency == settings.currency).map_or(0, |wallet| wallet.balance);
-    let sit_down = buy_in::sit_down_button(page, table, Some(balance)).await;
+    let sit_down = action_bar::sit_down_button(page, table, Some(balance)).await;
 
     html! {
         div.offer {

@@ -3,10 +3,10 @@
 use maud::{Html, html};
 
 use super::lobby::TableNames;
-use super::{deferred, hands, room, staff, typos, wallets};
+use super::{deferred, filter, hands, room, staff, wallets};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
-use crate::console::html::{charts, format, links};
+use crate::console::html::{format, links};
 use crate::console::http::{self, PageResult, url};
 use crate::console::layout;
 use crate::identity::Role;
@@ -76,7 +76,7 @@ pub async fn page(page: &PageContext) -> PageResult {
                 }
             }
         }
-        (typos::render_warnings(page, &["currency"]).await)
+        (filter::render_warnings(page, &["currency"]).await)
         @if page.may_call("ListStaffRecords") && is_player {
             (panel("Status", staff::render_suspension_status(page, id).await))
         }
@@ -134,7 +134,7 @@ async fn render_sessions(context: &PageContext) -> PageResult<Html> {
         @if sum(|session| session.hand_count) > 0 {
             (widgets::render_key_figures(&figures))
             @let caption = "The figures and the running result are those of the sessions below.";
-            (charts::running_total_chart(results, caption))
+            (widgets::running_total_chart(results, caption))
         }
         (widgets::data_table(headings, rows, &format!("No sessions{}.", context.in_currency())))
         (links::pager(context, "sessions", &page.next_page_token))

@@ -4,25 +4,20 @@
 use jiff::civil::Date;
 use maud::{Html, html};
 
-use super::table::buy_in;
-use super::{days, deferred, filter, home, lobby, staff};
+use super::table::action_bar;
+use super::{days, deferred, filter, lobby, staff};
 use crate::console::context::PageContext;
 use crate::console::html::widgets::{self, amount, panel};
-use crate::console::html::{charts, format, links};
+use crate::console::html::{format, links};
 use crate::console::http::PageResult;
 use crate::console::layout;
 use crate::evidence::Checkpoint;
-use crate::identity::Role;
 use crate::lists::books::split_current_books;
 use crate::pb;
 
 const CHART_DAYS: usize = 7;
 
 pub async fn page(page: &PageContext) -> PageResult {
-    if page.has_role(Role::Player) {
-        return home::page(page).await;
-    }
-
     let content = html! {
         div.heading {
             h1 { "The room" }
@@ -60,7 +55,7 @@ pub async fn render_tables(context: &PageContext) -> PageResult<Html> {
 
 async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Html {
     let own_table = tables.iter().find(|table| table.player_ids.iter().any(|id| id == page.player()));
-    let balance = buy_in::fetch_balance(page, "").await;
+    let balance = action_bar::fetch_balance(page, "").await;
     let sit_down_button = if own_table.is_none() { first_sit_down_button(page, tables, balance).await } else { None };
 
     html! {
@@ -87,7 +82,7 @@ async fn demo_banner(page: &PageContext, tables: &[pb::TableSummary]) -> Html {
 async fn first_sit_down_button(page: &PageContext, tables: &[pb::TableSummary], balance: Option<i64>) -> Option<Html> {
     for table in tables.iter().filter(|table| !table.player_ids.is_empty()) {
         let has_default_currency = table.settings.as_ref().is_some_and(|settings| settings.currency.is_empty());
-        if has_default_currency && let Some(button) = buy_in::sit_down_button(page, table, balance).await {
+        if has_default_currency && let Some(button) = action_bar::sit_down_button(page, table, balance).await {
             return Some(button);
         }
     }
@@ -126,7 +121,7 @@ async fn render_rake(page: &PageContext) -> PageResult<Html> {
         (render_currency_note(page))
         (widgets::coverage_warning(report.coverage))
         (widgets::render_key_figures(&figures.map(|(name, value)| (name, amount(value)))))
-        @if report.hand_count > 0 { (charts::bar_chart(&bars)) }
+        @if report.hand_count > 0 { (widgets::bar_chart(&bars)) }
         @else { p.empty { "No hand was played" (page.in_currency()) " in the last 7 days." } }
         (links::csv_button_with_params(page, "rake", &["currency"]))
     })

@@ -7,7 +7,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{format, links, widgets};
 use crate::console::http::PageResult;
 use crate::console::layout;
-use crate::lists::{actors, records};
+use crate::lists::records;
 use crate::pb;
 
 const PAGE_SIZE: i32 = 100;
@@ -29,7 +29,7 @@ pub async fn page(context: &PageContext, id: &str) -> PageResult {
             html! {
                 @if !change.player_id.is_empty() { (links::player(context, &change.player_id, &change.currency)) }
             },
-            format::text(&change.actor.as_ref().map_or_default(actors::describe_actor)),
+            format::text(&change.actor.as_ref().map_or_default(records::describe_actor)),
             format::text(&records::format_change_details(change)),
             html! { @if change.chips != 0 { (widgets::amount(change.chips)) } },
         ]

@@ -4,23 +4,16 @@ use std::sync::Arc;
 
 use super::clock_copy::read_clock;
 use super::context::RequestContext;
-use super::cut;
-use super::request::TableRequest;
+use super::request::{Effect, TableRequest};
 use crate::dealer::error::{DealerError, InvalidFields};
-use crate::dealer::state::{BorrowedHand, CachedTable, NextDeck, QueueWait, State, Task, TurnFairness};
+use crate::dealer::state::{BorrowedHand, CachedTable, QueueWait, State, Task, TurnFairness};
 use crate::dealer::view::show;
-use crate::engine::{CallerKind, Command, Event, Interruptions, LeaveCause, PlayStatus, TableCommand, TableEvent};
+use crate::engine::{
+    CallerKind, Command, Cut, Event, Interruptions, LeaveCause, Occupant, PlayStatus, PlayerId, Pledge, Rejection,
+    Settings, TableCommand, TableEvent, TableState, decide,
+};
+use crate::fairness::{pledge_of, positions_of};
 use crate::record::{DEALER, Micros, Seq};
-
-/// The events that a command causes, grouped by the kind of commit that stores them.
-pub(super) enum Effect {
-    /// The events and the deck of a new hand.
-    Deal(Vec<Event>, Box<NextDeck>),
-    /// Events to add to the latest hand.
-    Hand(Vec<Event>),
-    /// An event that affects the table rather than a hand.
-    Table(TableEvent),
-}
 
 pub(super) enum Decision {
     /// Commit this effect, in a record with this timestamp.
@@ -142,10 +135,10 @@ async fn decide_effect(
             hand_effect(table.end(*hand, &Command::RestartClock)?)
         }
         TableRequest::Cut { hand, player, cut, next_pledge } => hand_effect(
-            Box::pin(cut::decide_cut(state, latest_hand(cached, *hand)?, player, *cut, next_pledge.clone())).await?,
+            Box::pin(decide_cut(state, latest_hand(cached, *hand)?, player, *cut, next_pledge.clone())).await?,
         ),
         TableRequest::EndCut { hand } => {
-            hand_effect(Box::pin(cut::decide_end_of_cutting(state, latest_hand(cached, *hand)?)).await?)
+            hand_effect(Box::pin(decide_end_of_cutting(state, latest_hand(cached, *hand)?)).await?)
         }
         TableRequest::Settle { hand } => hand_effect(table.end(*hand, &Command::Settle)?),
         TableRequest::Void { hand, reason } => {
@@ -290,4 +283,83 @@ async fn decide_action_or_timeout(
         }
     }
     Ok(Decision::Commit(Effect::Hand(events), at))
+}
+
+// Decides the events for a cut, and for the end of the wait for cuts (R46). The hashes are computed here, outside the
+// engine.
+
+/// Returns the events for a player's cut. A late cut is still accepted until the cards are dealt, because leaving a cut
+/// out would let the house choose between two deals.
+async fn decide_cut(
+    state: &State,
+    hand: BorrowedHand<'_>,
+    player: &PlayerId,
+    cut: Cut,
+    next_pledge: Option<Pledge>,
+) -> Result<Vec<Event>, DealerError> {
+    let seat = hand.seat_of(player).ok_or(DealerError::NotInHand)?;
+    if *hand.awaited_pledge(seat)? != pledge_of(&cut) {
+        return Err(Rejection::CutMismatch { seat }.into());
+    }
+    let positions = positions_of(&hand.log.opening.0, hand.cuts().chain([(seat, cut)]));
+    Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::Cut { seat, cut, next_pledge, positions })?)
+}
+
+/// Returns the events that deal the hand from the cuts received so far. The hand is never restarted, because that would
+/// give the house a second chance at a deal that it prefers.
+async fn decide_end_of_cutting(state: &State, hand: BorrowedHand<'_>) -> Result<Vec<Event>, DealerError> {
+    let positions = positions_of(&hand.log.opening.0, hand.cuts());
+    Ok(decide(&hand, &state.deck_of(hand).await?.deck, &Command::EndCut { positions })?)
+}
+
+// Limits the changes that a table manager may make. A table manager must not expose cards, or influence how a player's
+// hand is played.
+
+/// The changes that a caller may make to a table. The rights are not stored in records.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Rights {
+    /// Any change that the rules allow.
+    Full,
+    /// The restricted rights of a table manager without the `platform` role.
+    TableManager,
+}
+
+impl Rights {
+    /// Checks that these rights allow `event`. `before` is the table state from which the event was decided. If that
+    /// state is stale, the commit will fail.
+    pub(super) fn check_event_allowed(self, before: &TableState, event: &TableEvent) -> Result<(), DealerError> {
+        let refused = match event {
+            _ if self == Rights::Full => None,
+            TableEvent::SettingsChanged(new) => {
+                let is_anybody_seated = before.seats.iter().any(|(_, occupant)| occupant.is_some());
+                forbidden_change(&before.settings.hand, &new.hand, is_anybody_seated)
+            }
+            TableEvent::LeavesAfterPlay { seat, .. }
+                if before.seats[*seat].as_ref().is_some_and(is_leaving_without_playing) =>
+            {
+                let what = "keep this player in play: they are already leaving after the hand";
+                Some(DealerError::PlatformOnly { cause: "ALREADY_LEAVING", what })
+            }
+            _ => None,
+        };
+        refused.map_or(Ok(()), Err)
+    }
+}
+
+const fn is_leaving_without_playing(occupant: &Occupant) -> bool {
+    occupant.leaving && !occupant.plays_on
+}
+
+fn forbidden_change(old: &Settings, new: &Settings, is_anybody_seated: bool) -> Option<DealerError> {
+    if new.open_decks && !old.open_decks {
+        Some(DealerError::platform_only("turn on open_decks, which shows folded cards"))
+    } else if is_anybody_seated && new.clock.is_stricter_than(&old.clock) {
+        let what = "add a clock, or shorten time_to_act, time_bank or reconnect_time, while any player is seated";
+        Some(DealerError::PlatformOnly { cause: "SHORTER_CLOCK", what })
+    } else if is_anybody_seated && new.rules.shows_more_than(&old.rules) {
+        let what = "change to rules that show losing or mucked hands to more people, while any player is seated";
+        Some(DealerError::PlatformOnly { cause: "MORE_CARDS_SHOWN", what })
+    } else {
+        None
+    }
 }

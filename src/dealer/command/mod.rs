@@ -5,25 +5,17 @@
 //! `retry` recognises a request that was already executed.
 
 mod auto_commands;
-mod cases;
 mod clock_copy;
 mod commit;
 mod context;
-mod currencies;
-mod cut;
 mod decide;
 mod decks;
 mod execute;
 mod hands;
 mod lease;
-mod new_terms;
 mod play_stop;
 mod prepare;
-mod proof;
 mod request;
-mod retry;
-mod rights;
-mod scripts;
 mod seizure;
 mod staff;
 mod suspension;
@@ -35,10 +27,10 @@ mod wallets;
 pub(super) use auto_commands::auto_command_request;
 pub(super) use clock_copy::is_heartbeat_overdue;
 pub use context::{PLAYER, RequestContext, RequestId};
+pub(crate) use decide::Rights;
 pub(crate) use decks::DeckRequest;
 pub(super) use execute::execute;
 pub use request::{SettingsUpdate, TableRequest};
-pub(crate) use rights::Rights;
 pub(super) use timely_actions::clock_request_id;
 pub use wallets::Payment;
 pub(super) use wallets::WalletLocks;

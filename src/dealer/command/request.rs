@@ -1,10 +1,11 @@
-//! Defines the commands to a table, and computes their request hashes.
+//! Defines the commands to a table and their effects, and computes their request hashes.
 
 use std::sync::Arc;
 
 use crate::dealer::error::InvalidFields;
+use crate::dealer::state::NextDeck;
 use crate::engine::{
-    Action, Chips, Cut, PlayerId, PlayerName, Pledge, Seat, TableCommand, TableEvent, TableSettings, TableState,
+    Action, Chips, Cut, Event, PlayerId, PlayerName, Pledge, Seat, TableCommand, TableEvent, TableSettings, TableState,
 };
 use crate::ledger::TableId;
 use crate::record::{Micros, Origin, RequestHash, Seq, TableRecord, request_hash};
@@ -225,4 +226,14 @@ fn hash_table_command(command: &TableCommand) -> RequestHash {
         TableCommand::NoteNoChips { seat } => request_hash("NoteNoChips", &[&[seat.number()]]),
         TableCommand::CloseAfterHand => request_hash("CloseAfterHand", &[]),
     }
+}
+
+/// The events that a command causes, grouped by the kind of commit that stores them.
+pub(super) enum Effect {
+    /// The events and the deck of a new hand.
+    Deal(Vec<Event>, Box<NextDeck>),
+    /// Events to add to the latest hand.
+    Hand(Vec<Event>),
+    /// An event that affects the table rather than a hand.
+    Table(TableEvent),
 }

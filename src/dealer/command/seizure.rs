@@ -1,9 +1,9 @@
 //! Seizures. A seizure is a withdrawal that no suspension blocks, and that is committed together with a staff record.
 
 use super::MAX_ATTEMPTS;
-use super::cases::{invalid_case, is_retry_of, quote_case, select_existing_case, stored_case_id};
 use super::context::RequestContext;
 use super::prepare::prepare_transfer;
+use super::staff::{invalid_case, is_retry_of, quote_case, select_existing_case, stored_case_id};
 use super::wallets::{Payment, find_original_payment};
 use crate::dealer::Dealer;
 use crate::dealer::error::DealerError;

@@ -5,8 +5,7 @@ use std::time::Duration;
 use tokio::sync::MutexGuard;
 use tokio::time::timeout;
 
-use super::decide::Effect;
-use super::request::TableRequest;
+use super::request::{Effect, TableRequest};
 use crate::dealer::error::DealerError;
 use crate::dealer::limits::lock_with_timeout;
 use crate::dealer::state::{CachedTable, MAX_STALL, Slot, State};

@@ -3,19 +3,19 @@
 
 use tokio::sync::{Mutex, MutexGuard, SemaphorePermit};
 
-use super::MAX_ATTEMPTS;
 use super::context::RequestContext;
+use super::execute::RequestIdScope;
 use super::prepare::prepare_transfer;
-use super::retry::{self, RequestIdScope};
+use super::{MAX_ATTEMPTS, execute};
 use crate::dealer::Dealer;
 use crate::dealer::cancel::check_cancelled;
-use crate::dealer::error::{DealerError, LimitKind};
+use crate::dealer::error::{DealerError, InvalidFields, LimitKind};
 use crate::dealer::limits::{Quota, lock_with_timeout};
 use crate::dealer::state::State;
 use crate::dealer::view::WalletResponse;
-use crate::engine::Chips;
-use crate::ledger::{Seq, Transfer, TransferKind, WalletKey};
-use crate::record::{RequestHash, Tip, payment_hash};
+use crate::engine::{Chips, Currency, TableSettings};
+use crate::ledger::{Purpose, Seq, Transfer, TransferKind, WalletKey};
+use crate::record::{REPEATED, RequestHash, Tip, payment_hash};
 use crate::store::{Commit, Epoch, StoreError, StoredWallet};
 use crate::telemetry;
 
@@ -94,7 +94,7 @@ impl Dealer {
                     }
                     if expected_seq.is_some() {
                         // The rejection is final only if a failover cannot undo the state that it is based on.
-                        retry::confirm_durable(state, epoch).await?;
+                        execute::confirm_durable(state, epoch).await?;
                     }
                     return response;
                 }
@@ -174,7 +174,7 @@ pub(super) async fn find_original_payment(
     hash: RequestHash,
 ) -> Result<Option<Payment>, DealerError> {
     let scope = RequestIdScope::Wallet(wallet_key);
-    let Some(original) = retry::find_original_request(state, scope, context, hash).await? else { return Ok(None) };
+    let Some(original) = execute::find_original_request(state, scope, context, hash).await? else { return Ok(None) };
 
     let record = Some(original.record);
     original.confirm_durable(state, epoch).await?;
@@ -228,5 +228,53 @@ impl WalletLocks {
         let guard = lock_with_timeout(mutex).await?;
         check_cancelled()?;
         Ok((guard, permit))
+    }
+}
+
+// Keeps a room that has declared its cash currencies from gaining another by a typing error. Chips that exist can
+// always be played and leave, and a restore repeats whatever was once booked.
+
+impl Dealer {
+    /// Returns the refusal of a deposit or of a payment into the pool, if the room must not take it in its currency.
+    async fn refuse_currency_of(
+        &self,
+        Transfer { currency, kind, .. }: &Transfer,
+        context: &RequestContext,
+    ) -> Result<Option<InvalidFields>, DealerError> {
+        match kind {
+            _ if self.takes_cash_in(currency) || context.trace == REPEATED => return Ok(None),
+            TransferKind::Paid(Purpose::Entry | Purpose::Guarantee) => {
+                return Ok(Some(InvalidFields::one("currency", self.describe_declared())));
+            }
+            TransferKind::Deposit => {}
+            _ => return Ok(None),
+        }
+        let found = self.catalogue.list(self.store().parts().currencies, [currency.clone()].into()).await?;
+        let expected = format!("{}, or the currency of a tournament that has a table", self.describe_declared());
+        Ok((!found.iter().any(|it| it.is_tournament)).then(|| InvalidFields::one("currency", expected)))
+    }
+
+    /// Checks that the currency of a new table suits its kind.
+    pub(super) fn check_currency_of_table(&self, settings: &TableSettings) -> Result<(), InvalidFields> {
+        let currency = &settings.currency;
+        let expected = match settings.tournament {
+            None if !self.takes_cash_in(currency) => self.describe_declared(),
+            Some(_) if self.catalogue.declared().contains(currency) => {
+                "a new name for the tournament's chips, and not a cash currency".to_owned()
+            }
+            _ => return Ok(()),
+        };
+        Err(InvalidFields::one("settings.currency", expected))
+    }
+
+    fn takes_cash_in(&self, currency: &Currency) -> bool {
+        let declared = self.catalogue.declared();
+        declared.is_empty() || declared.contains(currency) || currency.as_str() == Currency::TRIAL
+    }
+
+    fn describe_declared(&self) -> String {
+        let name = |it: &Currency| if it.is_default() { "no value".to_owned() } else { format!("\"{it}\"") };
+        let names: Vec<_> = self.catalogue.declared().iter().map(name).collect();
+        format!("a cash currency that this room has declared ({})", names.join(" or "))
     }
 }

@@ -6,7 +6,6 @@ mod follow;
 mod keys;
 mod presence;
 mod takeover;
-mod tasks;
 mod tournaments;
 
 use std::collections::BTreeMap;
@@ -14,6 +13,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub(super) use presence::PlayerStreams;
+pub use presence::Presence;
+pub use takeover::IdleHands;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -23,10 +25,6 @@ use crate::store::StoreError;
 use crate::telemetry::{Gauges, LogGauges, has_metrics, set_cash_in_play, set_gauges, set_log_source};
 use crate::tlog::Status;
 use crate::tlog::hold::{Guard, Hold};
-
-pub(super) use presence::PlayerStreams;
-pub use presence::Presence;
-pub use takeover::IdleHands;
 
 impl Dealer {
     /// Runs all background jobs of `razz-dealer serve`, until this future is dropped. They time out players, deal and

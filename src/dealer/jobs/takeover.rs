@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::clock::RECHECK_DELAY;
-use super::tasks::{TaskOutcome, perform_task};
+use super::clock::{RECHECK_DELAY, TaskOutcome, perform_task};
 use crate::dealer::Dealer;
 use crate::dealer::error::{DealerError, catch_panic};
 use crate::dealer::state::{CachedTable, MAX_LAG, QueueWait, Task};

@@ -8,7 +8,7 @@ use lru::LruCache;
 use parking_lot::Mutex;
 
 use super::backlog::SpectatorBacklog;
-use super::cursor::TableCursor;
+use super::records::TableCursor;
 use super::table::CachedTable;
 use crate::dealer::error::LimitKind;
 use crate::dealer::limits::Quota;

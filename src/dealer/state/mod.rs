@@ -2,34 +2,31 @@
 
 mod backlog;
 mod cache;
-mod catch_up;
 mod clocks;
-mod cursor;
 mod decks;
-mod lease;
+mod interruptions;
 mod load;
 mod outages;
 mod past_table;
-mod play_status;
 mod records;
 mod schedule;
 mod scripts;
 mod table;
-mod time;
 mod timers;
 mod turn_fairness;
 mod upgrade;
 
+use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 pub(super) use backlog::{HiddenHistory, MAX_DELAY_MS, remaining_delay};
 pub use cache::CacheSize;
 pub(super) use cache::Slot;
-pub use catch_up::TableCopy;
-pub use cursor::TableCursor;
 pub(super) use decks::NextDeck;
 pub use decks::{Decks, ScriptedDecks};
+pub use load::TableCopy;
 pub(super) use outages::Outages;
+pub use records::TableCursor;
 pub(super) use schedule::Task;
 pub(crate) use scripts::Script;
 pub(super) use scripts::Scripts;
@@ -38,6 +35,7 @@ pub(super) use timers::Timer;
 pub(super) use turn_fairness::{MAX_LAG, MAX_STALL, QueueWait, TurnFairness};
 
 use super::limits::{Limits, Permits};
+use crate::engine::{Micros, Now};
 use crate::fairness::SealingKeys;
 use crate::store::staff::{StaffQuery, StaffRecord};
 use crate::store::{Epoch, Store, StoreError};
@@ -54,16 +52,16 @@ pub(super) struct State {
     pub cache: cache::TableCache,
     pub timers: timers::Timers,
     pub clocks: clocks::ActiveClocks,
-    pub play: play_status::CachedPlayStatus,
-    pub lease: lease::CachedLease,
+    pub play: interruptions::CachedPlayStatus,
+    pub lease: interruptions::CachedLease,
     pub outages: Outages,
     pub permits: Permits,
     /// The scripted decks of a sandbox, or `None` in any other dealer.
     pub scripts: Option<Scripts>,
     /// A hook that only the simulation test sets.
-    pub catch_up_observer: OnceLock<catch_up::CatchUpObserver>,
+    pub catch_up_observer: OnceLock<load::CatchUpObserver>,
     decks: Decks,
-    clock_readings: time::ClockReadings,
+    clock_readings: ClockReadings,
     upgrade: upgrade::Upgrade,
 }
 
@@ -77,14 +75,14 @@ impl State {
             cache: cache::TableCache::new(limits.cache_bytes),
             timers: timers::Timers::default(),
             clocks: clocks::ActiveClocks::default(),
-            play: play_status::CachedPlayStatus::default(),
-            lease: lease::CachedLease::default(),
+            play: interruptions::CachedPlayStatus::default(),
+            lease: interruptions::CachedLease::default(),
             outages: Outages::default(),
             permits: Permits::new(limits),
             scripts: None,
             catch_up_observer: OnceLock::new(),
             decks,
-            clock_readings: time::ClockReadings::default(),
+            clock_readings: ClockReadings::default(),
             upgrade: upgrade::Upgrade::default(),
         }
     }
@@ -101,5 +99,41 @@ impl State {
         let mut cases = self.store.parts().staff.staff_records(StaffQuery::Cases(player), u32::MAX).await?;
         cases.retain(|case| case.request.kind.is_suspension());
         Ok(cases)
+    }
+}
+
+// Reads the dealer's clock. The clock can be set back, so records can have timestamps in the future.
+
+#[derive(Debug)]
+struct ClockReadings {
+    last: AtomicI64,
+    /// The first time that was read from the clock after the dealer started, or after the clock was last set back.
+    set_at: AtomicI64,
+}
+
+impl Default for ClockReadings {
+    fn default() -> ClockReadings {
+        ClockReadings { last: AtomicI64::new(i64::MAX), set_at: AtomicI64::new(i64::MAX) }
+    }
+}
+
+impl State {
+    /// Returns the current time. Dealers that share a database all use the database's clock.
+    pub fn now(&self) -> Micros {
+        let now = self.store.now().unwrap_or_else(|| Micros(self.world.now()));
+        let ClockReadings { last, set_at } = &self.clock_readings;
+        // Store `set_at` before `last`, so that any thread that sees the new reading also sees that the clock was set
+        // back.
+        if last.load(Ordering::Acquire) > now.0.saturating_add(Now::MAX_SKEW) {
+            set_at.store(now.0, Ordering::Relaxed);
+        }
+        last.store(now.0, Ordering::Release);
+        now
+    }
+
+    /// Returns the current time as a `Now`, for comparison with the timestamps of records.
+    pub fn now_for_comparison(&self) -> Now {
+        let at = self.now();
+        Now { at, set_at: Micros(self.clock_readings.set_at.load(Ordering::Relaxed)) }
     }
 }

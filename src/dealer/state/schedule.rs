@@ -1,7 +1,7 @@
 //! Derives a table's scheduled tasks, such as time-outs and automatic deals, from its state.
 
 use super::State;
-use super::cursor::TableCursor;
+use super::records::TableCursor;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL};
 use crate::dealer::turn::TurnClock;

@@ -6,7 +6,7 @@ use std::mem;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::cursor::TableCursor;
+use super::records::TableCursor;
 use super::table::CachedTable;
 use super::turn_fairness::{MAX_LAG, MAX_STALL, QueueWait};
 use crate::engine::Interruptions;

@@ -4,10 +4,8 @@
 
 mod catch_up;
 mod change;
-mod departure;
 mod follower;
 mod hub;
-mod missed;
 mod streams;
 
 pub(super) use change::Change;

@@ -7,13 +7,16 @@ mod clock;
 mod cut;
 pub(super) mod decide;
 pub(super) mod event;
-mod flow;
 pub(super) mod opening;
 pub(super) mod player;
 pub(super) mod rejection;
-mod showdown;
 
 use std::sync::Arc;
+
+use betting::Round;
+use event::{Award, Street};
+use opening::Opening;
+use player::Player;
 
 use super::pots::{self, Pot};
 use super::rules::HouseRules;
@@ -21,12 +24,8 @@ use super::rules::stakes::Stakes;
 use super::values::card::{Card, CardSet};
 use super::values::chips::Chips;
 use super::values::inline_list::InlineList;
-use super::values::player_id::PlayerId;
+use super::values::player::PlayerId;
 use super::values::seat::{PerSeat, Seat, SeatSet};
-use betting::Round;
-use event::{Award, Street};
-use opening::Opening;
-use player::Player;
 
 /// One hand of Razz. [`Hand::default`] is a hand that has not been opened.
 ///

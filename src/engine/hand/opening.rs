@@ -7,8 +7,7 @@ use crate::engine::rules::stakes::Stakes;
 use crate::engine::values::chips::Chips;
 use crate::engine::values::currency::Currency;
 use crate::engine::values::cut::Pledge;
-use crate::engine::values::player_id::PlayerId;
-use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::player::{PlayerId, PlayerName};
 use crate::engine::values::seat::Seat;
 use crate::engine::values::time::{Clock, TimeUsed};
 

@@ -10,8 +10,7 @@ use super::settings::TableSettings;
 use crate::engine::hand::rejection::Rejection;
 use crate::engine::values::chips::Chips;
 use crate::engine::values::cut::Pledge;
-use crate::engine::values::player_id::PlayerId;
-use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::player::{PlayerId, PlayerName};
 use crate::engine::values::seat::Seat;
 use crate::engine::values::time::{Micros, Now};
 

@@ -3,13 +3,14 @@
 
 use std::sync::Arc;
 
+use super::occupant::Occupant;
 use super::settings::TableSettings;
 use crate::engine::hand::opening::CardKey;
 use crate::engine::values::chips::Chips;
 use crate::engine::values::cut::Pledge;
-use crate::engine::values::player_id::PlayerId;
-use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::player::{PlayerId, PlayerName};
 use crate::engine::values::seat::Seat;
+use crate::engine::values::time::Micros;
 
 /// A request to change a table, as opposed to its current hand.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -332,6 +333,41 @@ impl TableEvent {
             TableEvent::RanOutOfChips { .. } => "RanOutOfChips",
             TableEvent::ClosesAfterHand => "ClosesAfterHand",
             TableEvent::CutPledged { .. } => "CutPledged",
+        }
+    }
+}
+
+impl Occupant {
+    /// Applies an event that concerns this player. The `Table` handles any movement of chips.
+    pub(in crate::engine) fn apply(&mut self, event: &TableEvent, at: Micros) {
+        match event {
+            TableEvent::SatOut { sitting_out, .. } => {
+                self.sitting_out = *sitting_out;
+                // Sitting in cancels a request to leave, unless the platform is moving the player to another table.
+                if !sitting_out && !self.is_being_moved() {
+                    (self.leaving, self.removed, self.plays_on) = (false, false, false);
+                }
+            }
+            TableEvent::FoundAbsent { hand, .. } => {
+                self.sitting_out = true;
+                self.absent_in = *hand;
+            }
+            TableEvent::LeavesAfterHand { .. } => (self.leaving, self.plays_on) = (true, false),
+            TableEvent::Removed { .. } => (self.leaving, self.removed, self.plays_on) = (true, true, false),
+            TableEvent::LeavesAfterPlay { removed, .. } => {
+                (self.leaving, self.plays_on) = (true, true);
+                self.removed |= *removed;
+            }
+            TableEvent::RanOutOfChips { .. } => self.ran_out_at = Some(at),
+            TableEvent::ChipsAdded { .. } => self.ran_out_at = None,
+            TableEvent::ConnectionChanged { connected, .. } => {
+                if self.disconnected && *connected {
+                    self.reconnected_at = at;
+                }
+                self.disconnected = !connected;
+            }
+            TableEvent::CardKeySet { card_key, .. } => self.card_key.clone_from(card_key),
+            _ => {}
         }
     }
 }

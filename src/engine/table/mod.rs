@@ -23,7 +23,7 @@ use super::hand::rejection::Rejection;
 use super::hand::{Hand, Outcome};
 use super::values::card::Deck;
 use super::values::chips::Chips;
-use super::values::player_id::PlayerId;
+use super::values::player::PlayerId;
 use super::values::seat::{PerSeat, Seat};
 use super::values::time::Micros;
 

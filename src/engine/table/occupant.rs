@@ -1,10 +1,8 @@
 //! The state of a seated player, which persists between hands.
 
-use super::event::TableEvent;
 use crate::engine::hand::opening::CardKey;
 use crate::engine::values::cut::Pledge;
-use crate::engine::values::player_id::PlayerId;
-use crate::engine::values::player_name::PlayerName;
+use crate::engine::values::player::{PlayerId, PlayerName};
 use crate::engine::values::time::Micros;
 
 /// A player who has a seat at a table.
@@ -84,38 +82,5 @@ impl Occupant {
     pub(super) fn track_idleness(&mut self, has_limit: bool, at: Micros) {
         self.sat_out_at = (has_limit && self.sitting_out).then(|| self.sat_out_at.unwrap_or(at));
         self.ran_out_at = self.ran_out_at.filter(|_| has_limit);
-    }
-
-    /// Applies an event that concerns this player. The `Table` handles any movement of chips.
-    pub(in crate::engine) fn apply(&mut self, event: &TableEvent, at: Micros) {
-        match event {
-            TableEvent::SatOut { sitting_out, .. } => {
-                self.sitting_out = *sitting_out;
-                // Sitting in cancels a request to leave, unless the platform is moving the player to another table.
-                if !sitting_out && !self.is_being_moved() {
-                    (self.leaving, self.removed, self.plays_on) = (false, false, false);
-                }
-            }
-            TableEvent::FoundAbsent { hand, .. } => {
-                self.sitting_out = true;
-                self.absent_in = *hand;
-            }
-            TableEvent::LeavesAfterHand { .. } => (self.leaving, self.plays_on) = (true, false),
-            TableEvent::Removed { .. } => (self.leaving, self.removed, self.plays_on) = (true, true, false),
-            TableEvent::LeavesAfterPlay { removed, .. } => {
-                (self.leaving, self.plays_on) = (true, true);
-                self.removed |= *removed;
-            }
-            TableEvent::RanOutOfChips { .. } => self.ran_out_at = Some(at),
-            TableEvent::ChipsAdded { .. } => self.ran_out_at = None,
-            TableEvent::ConnectionChanged { connected, .. } => {
-                if self.disconnected && *connected {
-                    self.reconnected_at = at;
-                }
-                self.disconnected = !connected;
-            }
-            TableEvent::CardKeySet { card_key, .. } => self.card_key.clone_from(card_key),
-            _ => {}
-        }
     }
 }

@@ -10,7 +10,7 @@ use crate::engine::hand::opening::Settings;
 use crate::engine::values::chips::Chips;
 use crate::engine::values::currency::Currency;
 use crate::engine::values::cut::Pledge;
-use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::player::PlayerId;
 use crate::engine::values::seat::{PerSeat, Seat};
 use crate::engine::values::time::{Micros, Now};
 

@@ -6,7 +6,6 @@ pub(super) mod currency;
 pub(super) mod cut;
 pub(super) mod inline_list;
 pub(super) mod low;
-pub(super) mod player_id;
-pub(super) mod player_name;
+pub(super) mod player;
 pub(super) mod seat;
 pub(super) mod time;

@@ -16,8 +16,7 @@ use super::values::card::{Card, CardSet, Deck};
 use super::values::chips::Chips;
 use super::values::currency::Currency;
 use super::values::low::{Low, low_in_words};
-use super::values::player_id::PlayerId;
-use super::values::player_name::PlayerName;
+use super::values::player::{PlayerId, PlayerName};
 use super::values::seat::Seat;
 
 /// How far a hand has progressed: playing, played out, settled or voided.

@@ -6,7 +6,7 @@ use crate::engine::hand::Hand;
 use crate::engine::hand::opening::CardKey;
 use crate::engine::hand::player::ShowdownStatus;
 use crate::engine::rules::MuckedHands;
-use crate::engine::values::player_id::PlayerId;
+use crate::engine::values::player::PlayerId;
 use crate::engine::values::seat::Seat;
 
 /// The person for whom a view of a hand is built.

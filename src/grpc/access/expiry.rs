@@ -33,7 +33,7 @@ impl CredentialExpiry {
         let withdrawn = async move {
             let why = permit.wait_until_invalid().await;
             if kind != Kind::Unary {
-                return status::access::not_authenticated(why.api_cause(), why.to_string());
+                return status::not_authenticated(why.api_cause(), why.to_string());
             }
             sleep(GRACE_PERIOD).await;
             status::command_interrupted(&why)
@@ -42,7 +42,7 @@ impl CredentialExpiry {
         let status: BoxFuture<Status> = match left {
             Some(left) => {
                 let timed = timeout(left, withdrawn);
-                Box::pin(async { timed.await.unwrap_or_else(|_| status::access::token_expired()) })
+                Box::pin(async { timed.await.unwrap_or_else(|_| status::token_expired()) })
             }
             None => Box::pin(withdrawn),
         };

@@ -11,8 +11,7 @@ use tonic::codegen::Service;
 use tonic::codegen::http::{Request, Response};
 use tower::Layer;
 
-use super::callers::Callers;
-use super::credentials::NotAuthenticated;
+use super::callers::{Callers, NotAuthenticated};
 use super::expiry::{CredentialExpiry, ExpiringBody};
 use crate::grpc::methods::{AllowedCallers, Kind, Method};
 use crate::grpc::net::admission::Limit;
@@ -54,19 +53,19 @@ enum AccessError {
 impl AccessError {
     fn status(&self) -> Status {
         match self {
-            AccessError::NotAuthenticated(why) => status::access::not_authenticated(why.api_cause(), why.to_string()),
+            AccessError::NotAuthenticated(why) => status::not_authenticated(why.api_cause(), why.to_string()),
             AccessError::NotAllowed { needed, second_role, caller } => {
                 let names =
                     |roles: &[Role], and: &str| roles.iter().map(|role| role.name()).collect::<Vec<_>>().join(and);
                 let any_of = names(needed, " or ");
-                let second = status::access::describe_second_role(*second_role);
+                let second = status::describe_second_role(*second_role);
                 let roles = names(&caller.roles, " and ");
-                status::access::role_missing(
+                status::role_missing(
                     needed,
                     format!("this method needs the role {any_of}{second}, and yours is {roles}"),
                 )
             }
-            AccessError::NotLocal => status::access::not_local(),
+            AccessError::NotLocal => status::not_local(),
             AccessError::NoSuchMethod => status::no_such_method(),
             AccessError::ConnectionLimit(limit) => status::too_many_connections(*limit),
         }

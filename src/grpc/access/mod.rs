@@ -1,7 +1,6 @@
 //! Access control: identifies callers, and checks which methods they may call and which players they may specify.
 
 mod callers;
-mod credentials;
 mod expiry;
 mod fresh_keys;
 mod key_source;

@@ -69,7 +69,7 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
     // `AccessLayer` inserted the caller.
     let caller = extensions
         .remove::<Arc<Caller>>()
-        .ok_or_else(|| status::access::not_authenticated(None, "the caller was not identified".to_owned()))?;
+        .ok_or_else(|| status::not_authenticated(None, "the caller was not identified".to_owned()))?;
 
     if let Some(own) = &caller.player {
         if let Some(named) = message.player()
@@ -83,13 +83,13 @@ pub(in crate::grpc) fn authorise<T: PlayerFields>(request: Request<T>) -> Result
             }
         }
     } else if !caller.is(Role::Platform) && message.as_player().is_some_and(|named| !named.is_empty()) {
-        return Err(status::access::not_allowed("PLATFORM_ONLY", "only a platform may set as_player".to_owned()));
+        return Err(status::not_allowed("PLATFORM_ONLY", "only a platform may set as_player".to_owned()));
     }
 
     if let Some(needed) = message.needed_role().filter(|role| !caller.is(*role)) {
-        let second = status::access::describe_second_role(T::SECOND_ROLE);
+        let second = status::describe_second_role(T::SECOND_ROLE);
         let message = format!("this request needs the role {}{second}", needed.name());
-        return Err(status::access::role_missing(&[needed], message));
+        return Err(status::role_missing(&[needed], message));
     }
 
     let requester = Requester { caller, metadata, is_repeated: extensions.get::<Repeated>().is_some() };
@@ -108,10 +108,7 @@ fn require_own_player_id(own: &PlayerId, named: &mut String) -> Result<(), Statu
     if named == own.as_str() {
         Ok(())
     } else {
-        Err(status::access::not_allowed(
-            "OTHER_PLAYER",
-            format!("you are {own}, and cannot use the id of another player"),
-        ))
+        Err(status::not_allowed("OTHER_PLAYER", format!("you are {own}, and cannot use the id of another player")))
     }
 }
 

@@ -1,7 +1,6 @@
 //! Parses a `Reconcile` request and builds its responses.
 
-use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::parse_table_id;
+use super::fields::{BadRequest, ValidateAll, invalid_field, parse_table_id};
 use crate::audit::{AuditWarning, Coverage, Finding, FindingLocation, Progress, Report, Scope, WarningKind, Witness};
 use crate::evidence::{Checkpoint, Head};
 use crate::pb;

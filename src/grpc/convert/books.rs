@@ -1,17 +1,19 @@
-//! Builds the responses for the books and for statements.
+//! Parses the requests and builds the responses for the books, statements, balances and currencies.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 
-use super::fields::{BadRequest, invalid_field};
-use super::ids::parse_player_id;
-use super::pages::parse_currencies;
+use super::fields::{BadRequest, ValidateAll, invalid_field, parse_currency, parse_owner_id, parse_player_id};
+use super::pages::{
+    decode_token, encode_token, invalid_token, parse_currencies, parse_optional, parse_page_size, parse_timestamp,
+};
 use super::reports::{coverage_to_proto, encode_page_token};
-use super::tables::timestamp;
-use crate::dealer::ReportQuery;
-use crate::engine::{Currencies, Currency, PlayerId};
+use crate::dealer::{BalancesPage, BalancesQuery, ReportQuery};
+use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::ledger::{Party, Purpose};
 use crate::pb;
-use crate::reports::{Balances, BooksRow, Coverage, Finality, PeriodBooks};
+use crate::pb::timestamp;
+use crate::reports::{Balances, BalancesReport, BooksRow, Coverage, Finality, PeriodBooks, RoomCurrency};
 use crate::store::reports::{Books, saturating_i64};
 
 /// Each tournament has its own currency, so this limit keeps a response below gRPC's default maximum of 4 MiB.
@@ -157,5 +159,109 @@ fn balances_to_proto(balances: &Balances) -> pb::ChipBalances {
         in_house_wallet: saturating_i64(balances.in_house_wallet),
         in_prize_pool: saturating_i64(balances.in_prize_pool),
         total: saturating_i64(balances.total()),
+    }
+}
+
+pub fn parse_balances_query(request: &pb::ListBalancesRequest) -> Result<BalancesQuery, BadRequest> {
+    let time = request.time.ok_or_else(|| invalid_field("time", "the time of the balances, such as the end of a day"));
+    let (at, currency, size, page) = (
+        time.and_then(|time| parse_timestamp("time", &time)),
+        parse_currency("currency", &request.currency),
+        parse_page_size(request.page_size),
+        parse_optional(&request.page_token, decode_balances_token),
+    )
+        .all()?;
+    Ok(BalancesQuery { currency, at, page, size: size as usize })
+}
+
+fn decode_balances_token(token: &str) -> Result<BalancesPage, BadRequest> {
+    let (time, player) = token.split_once('.').ok_or_else(invalid_token)?;
+    let after = hex::decode(player).ok().and_then(|bytes| String::from_utf8(bytes).ok()).ok_or_else(invalid_token)?;
+    Ok(BalancesPage { first_read_at: Micros(i64::from_be_bytes(decode_token(time, 'b')?)), after })
+}
+
+fn encode_balances_token(first_read_at: Micros, after: &str) -> String {
+    format!("{}.{}", encode_token('b', &first_read_at.0.to_be_bytes()), hex::encode(after))
+}
+
+pub fn balances_response(query: &BalancesQuery, report: &BalancesReport) -> pb::ListBalancesResponse {
+    let (first_read_at, start) = match &query.page {
+        Some(page) => (page.first_read_at, Bound::Excluded(page.after.as_str())),
+        None => (report.read_at.now, Bound::Unbounded),
+    };
+    let mut players = report.players.range::<str, _>((start, Bound::Unbounded));
+    let balances: Vec<_> = players.by_ref().take(query.size).map(|(id, chips)| build_row(report, id, chips)).collect();
+
+    let next_page_token = match balances.last() {
+        Some(last) if players.next().is_some() => encode_balances_token(first_read_at, &last.player_id),
+        _ => String::new(),
+    };
+    pb::ListBalancesResponse {
+        balances,
+        next_page_token,
+        total: Some(build_row(report, "", &report.total)),
+        coverage: Some(coverage_to_proto(report.coverage)),
+        in_prize_pool: saturating_i64(report.total.in_prize_pool),
+    }
+}
+
+fn build_row(report: &BalancesReport, player: &str, chips: &Balances) -> pb::PlayerBalance {
+    let finality = report.read_at.finality_until(report.at);
+    pb::PlayerBalance {
+        player_id: player.to_owned(),
+        currency: report.currency.to_string(),
+        time: Some(timestamp(report.at)),
+        in_wallet: saturating_i64(chips.in_wallets),
+        at_seats: saturating_i64(chips.at_seats),
+        total: saturating_i64(chips.in_wallets + chips.at_seats),
+        provisional: finality.is_provisional(report.coverage),
+        standby_behind: finality == Finality::StandbyBehind,
+    }
+}
+
+pub struct CurrencyQuery {
+    pub owner: Option<PlayerId>,
+    pub only: Option<Currency>,
+    includes_tournaments: bool,
+    size: u32,
+    /// The last currency of the previous page.
+    after: Option<Currency>,
+}
+
+pub fn parse_currencies_query(request: &pb::ListCurrenciesRequest) -> Result<CurrencyQuery, BadRequest> {
+    let (owner, only, size, after) = (
+        parse_optional(&request.player_id, parse_owner_id),
+        parse_optional(&request.currency, |name| parse_currency("currency", name)),
+        parse_page_size(request.page_size),
+        parse_optional(&request.page_token, |token| decode_currency_token(token).ok_or_else(invalid_token)),
+    )
+        .all()?;
+    Ok(CurrencyQuery { owner, only, includes_tournaments: request.include_tournaments, size, after })
+}
+
+fn decode_currency_token(token: &str) -> Option<Currency> {
+    Currency::new(str::from_utf8(&hex::decode(token.strip_prefix('u')?).ok()?).ok()?)
+}
+
+/// `found` must be ordered by name.
+pub fn currencies_response(query: &CurrencyQuery, found: &[RoomCurrency]) -> pb::ListCurrenciesResponse {
+    let is_listed = |it: &&RoomCurrency| query.includes_tournaments || !it.is_tournament;
+    let mut rest = found.iter().filter(is_listed).filter(|it| Some(&it.currency) > query.after.as_ref());
+    let currencies: Vec<_> = rest.by_ref().take(query.size as usize).map(currency_to_proto).collect();
+
+    let last = currencies.last().filter(|_| rest.next().is_some());
+    pb::ListCurrenciesResponse {
+        next_page_token: last.map_or_default(|last| encode_token('u', last.name.as_bytes())),
+        currencies,
+        tournament_count: found.iter().map(|it| i64::from(it.is_tournament)).sum(),
+    }
+}
+
+pub(crate) fn currency_to_proto(found: &RoomCurrency) -> pb::RoomCurrency {
+    pb::RoomCurrency {
+        name: found.currency.to_string(),
+        tournament: found.is_tournament,
+        declared: found.is_declared,
+        has_table: found.has_table,
     }
 }

@@ -1,11 +1,11 @@
 //! Converts game events and their actors into API messages, hiding the cards that the viewer may not see.
 
 use super::hand::HIDDEN_CARD;
-use super::tables::{chips_to_i64, display_name, leave_reason, saturating_i32, seat_number, timestamp};
+use super::scalars::{chips_to_i64, display_name, leave_reason, saturating_i32, seat_number};
 use crate::dealer::Attribution;
 use crate::engine::{Card, LeaveCause};
 use crate::history::{AutoActionReason, GameEvent, GameEventKind, KnownCards};
-use crate::pb::{self, ActorType, Coded, GameEventType as Type};
+use crate::pb::{self, ActorType, Coded, GameEventType as Type, timestamp};
 use crate::record::Actor;
 
 pub fn event_to_proto(event: &GameEvent, known: &KnownCards) -> pb::GameEvent {

@@ -4,15 +4,14 @@ use super::event::actor_to_proto;
 use super::fields::{BadRequest, invalid_field};
 use super::history::hand_summary;
 use super::resume::{decode_log_cursor, encode_log_cursor};
-use super::tables::{
-    chips_to_i64, display_name, leave_reason, saturating_i32, seat_number, timestamp, transfer_from_record,
-};
+use super::scalars::{chips_to_i64, display_name, leave_reason, saturating_i32, seat_number};
+use super::tables::transfer_from_record;
 use crate::dealer::{Attribution, ListedHand};
 use crate::engine::{Chips, LeaveCause, Seat, TableEvent};
 use crate::evidence::{Head, Subject, Verifier};
 use crate::ledger::{Seq, TableId};
 use crate::pb::log_entry::Kind;
-use crate::pb::{self, TableChangeType as Type};
+use crate::pb::{self, TableChangeType as Type, timestamp};
 use crate::record::TableRecord;
 use crate::tlog::LatestCheckpoint;
 use crate::tlog::feed::{Content, Entry, Fault, Start};

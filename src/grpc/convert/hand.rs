@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use super::tables::{chips_to_i64, display_name, saturating_i32, seat_number, timestamp};
+use super::scalars::{chips_to_i64, display_name, saturating_i32, seat_number};
 use crate::dealer::{CutWait, HandResponse, Turn, TurnClock};
 use crate::engine::{Card, Chips, Legal, Low, SeatView, ShowdownStatus, Standing, Status, View};
-use crate::pb::{self, Coded};
+use crate::pb::{self, Coded, timestamp};
 
 /// The placeholder for a card that the viewer may not see.
 pub(super) const HIDDEN_CARD: &str = "??";

@@ -1,11 +1,10 @@
 //! Converts past hands into API messages, and parses the filters and page tokens of requests that list hands.
 
 use super::event::{actor_to_proto, event_to_proto};
-use super::fields::{BadRequest, ValidateAll};
+use super::fields::{BadRequest, ValidateAll, parse_player_id, parse_uuid};
 use super::hand::hand_to_proto;
-use super::ids::{parse_player_id, parse_uuid};
 use super::pages::{decode_token, encode_token, parse_currencies, parse_optional, parse_timestamp};
-use super::tables::{chips_to_i64, seat_number};
+use super::scalars::{chips_to_i64, seat_number};
 use crate::dealer::{HandActors, HandHistory, ListedHand};
 use crate::ledger::{HandId, TableId};
 use crate::pb;

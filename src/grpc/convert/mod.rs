@@ -3,31 +3,25 @@
 
 mod audit;
 pub(crate) mod audit_coverage;
-pub(super) mod balances;
 pub(super) mod books;
-mod clock;
-pub(super) mod currencies;
 mod event;
 mod export;
 mod feed;
 mod fields;
 mod hand;
 mod history;
-mod ids;
-mod new_settings;
 mod openings;
-mod page_tokens;
 mod pages;
 mod proofs;
 pub(super) mod reports;
 mod resume;
+mod scalars;
 mod script;
 mod server;
 mod settings;
 pub(super) mod staff;
 mod table_changes;
 mod tables;
-mod tournament;
 mod update;
 mod wallets;
 
@@ -42,29 +36,27 @@ pub(super) use export::{
 pub(crate) use feed::build_feed_response;
 pub(super) use feed::{checkpoint_response, parse_feed_start, parse_old_size};
 pub(crate) use fields::BadRequest;
-pub(super) use fields::ValidateAll;
+pub(super) use fields::{
+    ValidateAll, parse_action, parse_card_key, parse_chips, parse_connected, parse_cut, parse_display_name,
+    parse_expected_seq, parse_hand_id, parse_hand_number, parse_player_id, parse_pledge, parse_real_player_id,
+    parse_reason, parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_traceparent, parse_viewer,
+};
 pub(super) use hand::{hand_to_proto, turn_to_proto};
 pub use history::hand_history;
 pub(crate) use history::history_with_actors;
 pub(super) use history::{decode_hand_token, encode_hand_token, hand_summary, parse_hand_filter};
-pub(super) use ids::{
-    parse_action, parse_card_key, parse_chips, parse_connected, parse_cut, parse_display_name, parse_expected_seq,
-    parse_hand_id, parse_hand_number, parse_player_id, parse_pledge, parse_real_player_id, parse_reason,
-    parse_request_id, parse_seat, parse_staff_name, parse_table_id, parse_traceparent, parse_viewer,
-};
-pub(super) use new_settings::check_new_table;
 pub(super) use openings::{
     deck_openings_response, decode_opening_token, decode_record_token, hand_records_response, parse_opening_filter,
 };
-pub(super) use page_tokens::{ListRequest, PageTokens};
 pub(super) use pages::{
-    decode_lobby_token, encode_lobby_token, encode_transfer_token, parse_lobby_filter, parse_page_size,
+    ListRequest, PageTokens, decode_lobby_token, encode_lobby_token, encode_transfer_token, parse_lobby_filter,
+    parse_page_size,
 };
 pub(super) use proofs::{card_proofs_response, open_deck_response};
 pub(super) use resume::{decode_hand_cursor, decode_table_cursor, encode_hand_cursor, encode_table_cursor};
 pub(super) use script::parse_script;
 pub(super) use server::{deck_keys_response, decode_key_token, server_info};
-pub(super) use settings::{parse_settings, settings_for_request_hash};
+pub(super) use settings::{check_new_table, parse_settings, settings_for_request_hash};
 pub(super) use table_changes::{decode_change_token, table_changes_response};
 pub(crate) use tables::payment_type;
 pub(super) use tables::{parse_departure, table_summary, table_to_proto, transfer_to_proto, wallet_to_proto};

@@ -1,11 +1,11 @@
 //! Converts the requests and responses of `ListDeckOpenings` and `GetHandRecords`.
 
-use super::fields::{BadRequest, ValidateAll};
-use super::ids::{parse_hand_id, parse_table_id};
+use super::fields::{BadRequest, ValidateAll, parse_hand_id, parse_table_id};
 use super::pages::{decode_token, encode_token, parse_optional};
-use super::tables::{saturating_i32, timestamp};
+use super::scalars::saturating_i32;
 use crate::dealer::{DeckOpening, OpeningFilter, OpeningPage, RecordPage};
 use crate::pb;
+use crate::pb::timestamp;
 use crate::record::ChainedRecord;
 
 pub fn parse_opening_filter(request: &pb::ListDeckOpeningsRequest) -> Result<OpeningFilter, BadRequest> {

@@ -3,14 +3,14 @@
 use jiff::tz::TimeZone;
 use prost_types::Timestamp;
 
-use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_currency, parse_player_id, parse_table_id};
+use super::fields::{BadRequest, ValidateAll, invalid_field, parse_currency, parse_player_id, parse_table_id};
 use super::pages::{decode_token, encode_token, parse_optional, parse_page_size, parse_timestamp};
-use super::tables::{saturating_i32, timestamp};
+use super::scalars::saturating_i32;
 use crate::dealer::{ReportPage, ReportQuery, ResultsWithNames};
 use crate::engine::{Micros, PlayerId};
 use crate::ledger::TableId;
 use crate::pb;
+use crate::pb::timestamp;
 use crate::reports::quick_losses::{QuickLoss, QuickLosses};
 use crate::reports::suspicion::{Kind, Suspicion, SuspiciousPair, Verdict};
 use crate::reports::{Coverage, Grouping, PairReport, Period, PlayerTotals, RakeReport, RakeRow, Session, SharedHand};

@@ -2,11 +2,11 @@
 
 use super::fields::BadRequest;
 use super::pages::{decode_token, encode_token, parse_optional};
-use super::tables::timestamp;
 use crate::dealer::{Dealer, DeckKey};
 use crate::evidence::TreeHash;
 use crate::identity::{Caller, Role};
 use crate::pb;
+use crate::pb::timestamp;
 
 pub fn server_info(caller: &Caller, dealer: &Dealer, room_id: Option<TreeHash>) -> pb::GetServerInfoResponse {
     let (lease, lapse) = dealer.lease();

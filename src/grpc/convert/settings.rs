@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use super::clock::parse_time_settings;
-use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_chips, parse_currency, parse_player_id};
+use super::fields::{BadRequest, ValidateAll, invalid_field, parse_chips, parse_currency, parse_player_id};
 use super::table_changes::SETTINGS_DESCRIPTOR;
-use super::tournament::parse_stakes_and_schedule;
+use crate::dealer::InvalidField;
 use crate::engine::{
-    Chips, Currency, Cut, HouseRules, PlayerId, Preset, Rake, Seat, Settings, Stakes, StakesError, TableSettings,
-    Tournament,
+    Chips, Clock, Currency, Cut, HouseRules, Level, Micros, PlayerId, Preset, Rake, Seat, Settings, Stakes,
+    StakesError, Stops, TableSettings, Tournament, TournamentError,
 };
 use crate::ledger::HOUSE;
-use crate::pb::{self, Coded};
+use crate::pb;
+use crate::pb::Coded;
 
 /// The maximum length of a table's name, in characters.
 const NAME_MAX: usize = 100;
@@ -303,4 +302,203 @@ fn parse_max_raises(given: i32, default: u8) -> Result<u8, BadRequest> {
         Ok(raises) if raises <= HouseRules::MAX_RAISES => Ok(raises),
         _ => Err(invalid_field("settings.rules.max_raises", format!("from 1 to {}", HouseRules::MAX_RAISES))),
     }
+}
+
+const SECOND: u32 = 1000;
+const HOUR: u32 = 3600 * SECOND;
+
+/// The minimum for `time_to_act`, in milliseconds.
+const MIN_TIME_TO_ACT_MS: u32 = 100;
+
+/// A table's time settings, in milliseconds. Except in `deal_after`, 0 means that a setting is unset.
+pub(super) struct TimeSettings {
+    pub clock: Clock,
+    /// The delay before an automatic deal. 0 means no delay, and `None` disables automatic deals.
+    pub deal_after: Option<u32>,
+    pub spectator_delay: u32,
+    pub cut: u32,
+}
+
+fn parse_time_settings(given: &pb::TableSettings) -> Result<TimeSettings, BadRequest> {
+    let (time_to_act_ms, time_bank_ms, reconnect_ms, deal_after, spectator_delay, cut) = (
+        parse_duration_in_range(
+            "settings.time_to_act",
+            given.time_to_act,
+            MIN_TIME_TO_ACT_MS,
+            24 * HOUR,
+            "from 0.1 seconds to 24 hours",
+        ),
+        parse_duration_in_range("settings.time_bank", given.time_bank, 0, 24 * HOUR, "up to 24 hours"),
+        parse_duration_in_range("settings.reconnect_time", given.reconnect_time, 0, HOUR, "up to an hour"),
+        parse_duration_in_range("settings.deal_after", given.deal_after, 0, HOUR, "up to an hour"),
+        parse_duration_in_range("settings.spectator_delay", given.spectator_delay, 0, HOUR, "up to an hour"),
+        parse_duration_in_range(
+            "settings.cut_time",
+            given.cut_time,
+            *Cut::WAIT_MS.start(),
+            *Cut::WAIT_MS.end(),
+            "from 0.1 to 10 seconds",
+        ),
+    )
+        .all()?;
+
+    let clock = Clock { time_to_act_ms, time_bank_ms, reconnect_ms };
+    let needs_clock = |field, millis| {
+        let fits = clock.is_on() || millis == 0;
+        if fits { Ok(()) } else { Err(invalid_field(field, "no value, unless time_to_act is also set")) }
+    };
+    (
+        needs_clock("settings.time_bank", time_bank_ms),
+        needs_clock("settings.reconnect_time", reconnect_ms),
+        needs_clock("settings.cut_time", cut),
+    )
+        .all()?;
+
+    Ok(TimeSettings { clock, deal_after: given.deal_after.map(|_| deal_after), spectator_delay, cut })
+}
+
+/// Converts a duration to milliseconds and checks its range. Returns 0 if the field is unset or zero.
+fn parse_duration_in_range(
+    field: &str,
+    given: Option<prost_types::Duration>,
+    min: u32,
+    max: u32,
+    expected: &str,
+) -> Result<u32, BadRequest> {
+    let millis = parse_duration(field, given).ok();
+    let millis = millis.filter(|millis| *millis == 0 || (min..=max).contains(millis));
+    millis.ok_or_else(|| invalid_field(field, format!("{expected} in whole milliseconds, or no value")))
+}
+
+// Parses a tournament table's schedule, and rejects the settings that such a table cannot have (R43, R45).
+
+const LEVELS_PATH: &str = "settings.tournament.levels";
+/// The end of the year 9999, in seconds since 1970.
+const LAST_SECOND: i64 = 253_402_300_799;
+
+/// Parses a table's stakes and its optional tournament schedule. A tournament table gets the stakes of its first level.
+fn parse_stakes_and_schedule(
+    given: &pb::TableSettings,
+    preset: Preset,
+) -> Result<(Stakes, Option<Arc<Tournament>>), BadRequest> {
+    let Some(schedule) = &given.tournament else {
+        return Ok((parse_stakes("settings.stakes", given.stakes.as_ref(), preset)?, None));
+    };
+    let (tournament, ()) = (parse_schedule(schedule, preset), check_tournament_settings(given)).all()?;
+    let first = tournament.first_stakes();
+    // Allow `stakes` if it equals the stakes of the first level. Responses include that value, and callers may copy a
+    // table's settings from a response to create another table.
+    if given.stakes.is_some() && parse_stakes("settings.stakes", given.stakes.as_ref(), preset).ok() != Some(first) {
+        return Err(stakes_not_allowed_error());
+    }
+    Ok((first, Some(Arc::new(tournament.with_clock(schedule.stops_in_outage, Stops::default())))))
+}
+
+pub(super) fn stakes_not_allowed_error() -> BadRequest {
+    let expected = "no value at a tournament table: its stakes are those of tournament.levels";
+    BadRequest::with_reason("settings.stakes", "TOURNAMENT_STAKES", expected)
+}
+
+fn check_tournament_settings(given: &pb::TableSettings) -> Result<(), BadRequest> {
+    let is_set = |time: Option<prost_types::Duration>| time.is_some_and(|time| (time.seconds, time.nanos) != (0, 0));
+    let invalid = |field, expected| InvalidField::new(format!("settings.{field}"), expected);
+    let must_be_unset = |field| invalid(field, "no value at a tournament table");
+    let rake = invalid("rake", r#"{none: true} at a tournament table (R45). In JSON, write {"none": true}"#);
+    let self_service = invalid("self_service", "false at a tournament table: its director seats the players");
+    let checks = [
+        (
+            given.currency.is_empty(),
+            invalid("currency", "a currency for the chips of this tournament, such as \"cup-17\""),
+        ),
+        (!is_set(given.time_to_act), invalid("time_to_act", "a duration: a tournament table cannot wait indefinitely")),
+        (given.rake.as_ref().is_some_and(|rake| !rake.none), InvalidField { reason: "TOURNAMENT_RAKE", ..rake }),
+        // Allow a `min_buy_in` of 1, because responses report that value when there is no minimum.
+        (given.min_buy_in > 1, must_be_unset("min_buy_in")),
+        (given.max_buy_in > 0, must_be_unset("max_buy_in")),
+        (is_set(given.return_window), must_be_unset("return_window")),
+        (is_set(given.sit_out_limit), must_be_unset("sit_out_limit")),
+        (given.self_service, InvalidField { reason: "TOURNAMENT_SELF_SERVICE", ..self_service }),
+    ];
+
+    let fields: Vec<_> = checks.into_iter().filter_map(|(is_wrong, field)| is_wrong.then_some(field)).collect();
+    if fields.is_empty() { Ok(()) } else { Err(BadRequest { fields }) }
+}
+
+fn parse_schedule(given: &pb::Tournament, preset: Preset) -> Result<Tournament, BadRequest> {
+    // Report only the first invalid level, because a long error would not fit into the response headers.
+    let levels = given.levels.iter().take(Tournament::MAX_LEVELS + 1).enumerate();
+    let levels = levels.map(|(index, given)| parse_level(&format!("{LEVELS_PATH}[{index}]"), given, preset)).collect();
+    let (start, levels): (Micros, Vec<Level>) = (parse_start_time(given.start_time), levels).all()?;
+    Tournament::new(start, levels).map_err(|error| {
+        let field = match error {
+            TournamentError::Count => LEVELS_PATH.to_owned(),
+            TournamentError::NoLength(index) => format!("{LEVELS_PATH}[{index}].duration"),
+            TournamentError::NoAnte(index) => format!("{LEVELS_PATH}[{index}].stakes.ante"),
+            TournamentError::EndsInBreak(index) => format!("{LEVELS_PATH}[{index}].stakes"),
+        };
+        invalid_field(&field, error.to_string())
+    })
+}
+
+fn parse_level(field: &str, given: &pb::Level, preset: Preset) -> Result<Level, BadRequest> {
+    let stakes =
+        given.stakes.as_ref().map(|given| parse_stakes(&format!("{field}.stakes"), Some(given), preset)).transpose();
+    let (stakes, length_ms) = (stakes, parse_duration(&format!("{field}.duration"), given.duration)).all()?;
+    Ok(Level { stakes, length_ms })
+}
+
+fn parse_start_time(given: Option<prost_types::Timestamp>) -> Result<Micros, BadRequest> {
+    let valid = given.filter(|at| (1..=LAST_SECOND).contains(&at.seconds)).and_then(pb::read_timestamp);
+    valid
+        .ok_or_else(|| invalid_field("settings.tournament.start_time", "a start time, between the years 1970 and 9999"))
+}
+
+// Rejects settings that would cost players chips. A stored table may have such settings, so these checks apply only to
+// what a request changes, and never to a retry.
+
+pub fn check_new_table(settings: &TableSettings) -> Result<(), BadRequest> {
+    (check_rake_caps(settings), check_self_service(settings)).all().map(drop)
+}
+
+/// Checks an update that replaces the settings at `paths`.
+pub(super) fn check_update(old: &TableSettings, new: &TableSettings, paths: &[String]) -> Result<(), BadRequest> {
+    let affects_caps = paths.iter().any(|path| path == "rake") || new.seat_count > old.seat_count;
+    let caps = if affects_caps { check_rake_caps(new) } else { Ok(()) };
+    let clock = if is_self_service_without_clock(old) { Ok(()) } else { check_self_service(new) };
+    (caps, clock).all().map(drop)
+}
+
+/// A hand whose number of players has no cap is raked without limit, which a list of caps never intends.
+fn check_rake_caps(settings: &TableSettings) -> Result<(), BadRequest> {
+    let Some(rake) = &settings.hand.rules.rake else { return Ok(()) };
+    let Some(&first) = rake.caps().iter().flatten().next() else { return Ok(()) };
+    let possible = || (2..=settings.seat_count).zip(rake.caps());
+    if possible().all(|(_, cap)| cap.is_some()) {
+        return Ok(());
+    }
+
+    // The suggestion fills each gap with the cap for the next smaller number of players.
+    let mut latest: Chips = first;
+    let mut entries = Vec::new();
+    for (players, cap) in possible() {
+        latest = cap.unwrap_or(latest);
+        entries.push(format!(r#"{{"player_count": {players}, "max_rake": {latest}}}"#));
+    }
+
+    let (seats, entries) = (settings.seat_count, entries.join(", "));
+    let expected = format!("a cap for every number of players from 2 to {seats}, such as [{entries}]");
+    Err(BadRequest::with_reason("settings.rake.caps", "RAKE_CAPS_INCOMPLETE", expected))
+}
+
+fn check_self_service(settings: &TableSettings) -> Result<(), BadRequest> {
+    if is_self_service_without_clock(settings) {
+        let expected = "a duration, such as 30s, at a table with self_service: otherwise one absent player holds the \
+                        others' chips";
+        return Err(BadRequest::with_reason("settings.time_to_act", "SELF_SERVICE_CLOCK", expected));
+    }
+    Ok(())
+}
+
+fn is_self_service_without_clock(settings: &TableSettings) -> bool {
+    settings.self_service && !settings.hand.clock.is_on()
 }

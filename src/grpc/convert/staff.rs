@@ -2,21 +2,20 @@
 
 use std::sync::Arc;
 
-use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{self, parse_text};
+use super::fields;
+use super::fields::{BadRequest, ValidateAll, invalid_field, parse_text};
 use super::pages::{decode_token, encode_token, parse_optional};
-use super::tables::timestamp;
 use crate::engine::Chips;
 use crate::identity::NAME_MAX;
 use crate::ledger::WalletKey;
-use crate::pb::{self, StaffRecordKind as Kind};
+use crate::pb::{self, StaffRecordKind as Kind, timestamp};
 use crate::store::staff::{SHARED_CASE, StaffKind, StaffRecord};
 
 /// Validates the reason for a staff action. A reason is required unless the action ends a suspension, revocation,
 /// pause or stop.
 pub fn parse_reason(kind: StaffKind, reason: &str) -> Result<Arc<str>, BadRequest> {
     match kind {
-        _ if !reason.trim().is_empty() => ids::parse_reason(reason),
+        _ if !reason.trim().is_empty() => fields::parse_reason(reason),
         StaffKind::Reinstate | StaffKind::Restore | StaffKind::Resume | StaffKind::Reopen => Ok(Arc::default()),
         _ => Err(invalid_field("reason", "a short explanation for the staff record")),
     }
@@ -31,9 +30,9 @@ pub fn parse_case_id(id: &str) -> Result<&str, BadRequest> {
 /// Returns the key of a seizure's wallet, and the chips to take from it.
 pub fn parse_seized_chips(request: &pb::SeizeChipsRequest) -> Result<(WalletKey, Chips), BadRequest> {
     let (player, chips, currency) = (
-        ids::parse_real_player_id(&request.player_id),
-        ids::parse_chips("amount", request.amount, 1),
-        ids::parse_currency("currency", &request.currency),
+        fields::parse_real_player_id(&request.player_id),
+        fields::parse_chips("amount", request.amount, 1),
+        fields::parse_currency("currency", &request.currency),
     )
         .all()?;
     Ok((WalletKey::new(&player, &currency), chips))

@@ -7,10 +7,8 @@ use prost::Message;
 use prost_reflect::MessageDescriptor;
 
 use super::fields::{BadRequest, invalid_field};
-use super::new_settings::check_update;
-use super::settings::parse_settings;
+use super::settings::{check_update, parse_settings, stakes_not_allowed_error};
 use super::table_changes::SETTINGS_DESCRIPTOR;
-use super::tournament::stakes_not_allowed_error;
 use crate::dealer::{InvalidField, SettingsUpdate};
 use crate::engine::{HouseRules, TableSettings};
 use crate::pb::{self, Coded};

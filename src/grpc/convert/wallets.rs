@@ -2,8 +2,10 @@
 
 use std::ops::Bound;
 
-use super::fields::{BadRequest, ValidateAll, invalid_field};
-use super::ids::{parse_chips, parse_currency, parse_owner_id, parse_player_id, parse_request_id, parse_text};
+use super::fields::{
+    BadRequest, ValidateAll, invalid_field, parse_chips, parse_currency, parse_owner_id, parse_player_id,
+    parse_request_id, parse_text,
+};
 use super::pages::{
     decode_transfer_token, encode_token, parse_currencies, parse_optional, parse_timestamp, parse_transfer_query,
 };

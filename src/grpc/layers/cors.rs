@@ -83,7 +83,7 @@ where
         let message = "calls from this origin are not allowed: add the origin to --grpc-web-origin";
         let error = || {
             telemetry::describe_call(|call| call.origin = Some(header_text(origin)));
-            status::access::not_allowed("WRONG_ORIGIN", message.to_owned())
+            status::not_allowed("WRONG_ORIGIN", message.to_owned())
         };
         Box::pin(ready(Ok(connect::reject_request(&request, StatusCode::FORBIDDEN, error))))
     }

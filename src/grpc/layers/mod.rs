@@ -9,7 +9,6 @@ pub(super) mod cors;
 mod deadline;
 pub(super) mod decode;
 pub(super) mod gate;
-mod gzip;
 pub(super) mod late;
 pub(super) mod limits;
 pub(super) mod observe;

@@ -1,6 +1,6 @@
 //! What the transport knows about the client of a connection.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::admission::{CallKind, Limit};
+use super::admission::{CallKind, Limit, client_network};
 use super::memory::Budget;
 use super::ticket::{StreamSlot, Ticket};
 use crate::identity::Caller;
@@ -57,15 +57,6 @@ impl Peer {
     /// Whether the dealer closed the connection while the client was still responsive.
     pub fn is_closed_by_dealer(&self) -> bool {
         self.closing.has_fired() && !self.is_silent.as_ref().is_some_and(|flag| flag.load(Ordering::Relaxed))
-    }
-}
-
-/// Returns the address under which a client is counted. An IPv6 address is truncated to its /64 network, because one
-/// client can use all 2^64 addresses in it.
-pub(in crate::grpc) fn client_network(address: IpAddr) -> IpAddr {
-    match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
-        address @ IpAddr::V4(_) => address,
     }
 }
 

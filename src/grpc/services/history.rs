@@ -68,7 +68,7 @@ impl HistoryService for HistoryApi {
                 Err(error) => matches!(error, DealerError::HandUnknown(_)),
             };
             if is_hidden {
-                return Err(status::access::not_dealt_in_status());
+                return Err(status::not_dealt_in_status());
             }
         }
         Ok(Response::new(convert::hand_history(&history?)))

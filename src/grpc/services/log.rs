@@ -63,7 +63,7 @@ async fn get_evidence(
     match evidence {
         // Treat an unknown hand like another player's hand, so that the error does not reveal whether it exists.
         Err(DealerError::HandUnknown(_) | DealerError::NotInHand) if requester.caller.player.is_some() => {
-            Err(status::access::not_dealt_in_status())
+            Err(status::not_dealt_in_status())
         }
         Err(error) => Err(error.into()),
         Ok(evidence) => {

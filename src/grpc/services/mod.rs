@@ -9,7 +9,6 @@ pub(super) mod health;
 mod history;
 mod lists;
 mod log;
-mod reconcile;
 mod report;
 mod sandbox;
 mod server;

@@ -6,8 +6,8 @@ use tonic::{Request, Response, Status};
 
 use super::lists::{authorise_list, build_size_limited_page};
 use crate::dealer::{Dealer, ReportQuery};
-use crate::grpc::access;
-use crate::grpc::convert::{self, ValidateAll, balances, books, reports};
+use crate::grpc::convert::{ValidateAll, books, reports};
+use crate::grpc::{access, convert};
 use crate::pb;
 use crate::pb::report_service_server::ReportService;
 
@@ -128,10 +128,10 @@ impl ReportService for ReportApi {
         request: Request<pb::ListBalancesRequest>,
     ) -> Result<Response<pb::ListBalancesResponse>, Status> {
         let (_, request, tokens) = authorise_list(request)?;
-        let query = balances::parse_query(&request)?;
+        let query = books::parse_balances_query(&request)?;
 
         let report = self.0.player_balances(&query).await?;
-        Ok(tokens.issue_in(Response::new(balances::build_response(&query, &report))))
+        Ok(tokens.issue_in(Response::new(books::balances_response(&query, &report))))
     }
 
     async fn rebuild_reports(

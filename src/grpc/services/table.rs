@@ -12,7 +12,7 @@ use crate::dealer::{
 use crate::engine::{PlayerId, TableCommand, TableEvent};
 use crate::grpc::access::{self, Requester};
 use crate::grpc::convert::{self, BadRequest, ValidateAll};
-use crate::grpc::status::rejection;
+use crate::grpc::status::dealer;
 use crate::ledger::{TableId, WalletKey};
 use crate::pb;
 use crate::pb::table_service_server::TableService;
@@ -163,7 +163,7 @@ impl TableService for TableApi {
             run_to_completion(async move { dealer.close_empty_table(table, &context).await }).await
         };
 
-        let closed = closed.map_err(rejection::convert_close_error)?;
+        let closed = closed.map_err(dealer::convert_close_error)?;
         Ok(Response::new(pb::CloseTableResponse { table: Some(self.table_to_proto(&closed.table)) }))
     }
 
@@ -203,7 +203,7 @@ impl TableService for TableApi {
         )
             .all()?;
         let added = self.run_command(table, TableCommand::AddChips { player: player.clone(), chips }, context).await;
-        let added = added.map_err(|error| rejection::convert_add_chips_error(error, chips))?;
+        let added = added.map_err(|error| dealer::convert_add_chips_error(error, chips))?;
         let table = Some(self.table_to_proto(&added.table));
         let wallet = self.read_wallet_in_table_currency(&player, &added).await?;
         Ok(Response::new(pb::AddChipsResponse { table, wallet }))

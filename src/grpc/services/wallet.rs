@@ -11,8 +11,7 @@ use crate::dealer::{Dealer, DealerError, Payment, RequestContext, WalletResponse
 use crate::engine::{Currency, PlayerId, TableCommand, TableEvent};
 use crate::grpc::access;
 use crate::grpc::convert::{self, InternalPayment, TransferPageQuery, ValidateAll};
-use crate::grpc::status::access::role_missing;
-use crate::grpc::status::{DOMAIN, wallet_changed};
+use crate::grpc::status::{DOMAIN, role_missing, wallet_changed};
 use crate::identity::Role;
 use crate::ledger::{HOUSE, Purpose, Seq, Transfer, WalletKey};
 use crate::pb;
@@ -259,9 +258,9 @@ impl WalletService for WalletApi {
         request: Request<pb::ListCurrenciesRequest>,
     ) -> Result<Response<pb::ListCurrenciesResponse>, Status> {
         let (_, request, tokens) = authorise_list(request)?;
-        let query = convert::currencies::parse_query(&request)?;
+        let query = convert::books::parse_currencies_query(&request)?;
         let found = self.0.currencies(query.owner.as_ref(), query.only.as_ref()).await?;
-        Ok(tokens.issue_in(Response::new(convert::currencies::build_response(&query, &found))))
+        Ok(tokens.issue_in(Response::new(convert::books::currencies_response(&query, &found))))
     }
 
     async fn list_transfers(

@@ -2,10 +2,7 @@
 //! `razz.dealer.v1.ErrorReason`. Other details list the invalid fields, the actions that `Act` would accept, and when
 //! to retry.
 
-pub(super) mod access;
 pub(super) mod dealer;
-mod outages;
-pub(super) mod rejection;
 
 use std::time::Duration;
 
@@ -23,6 +20,7 @@ use super::convert::{self, BadRequest};
 use super::net::admission::Limit;
 use super::net::memory::MAX_REQUEST_BYTES;
 use crate::dealer::{DealerError, Turn};
+use crate::identity::Role;
 use crate::pb::ErrorReason;
 use crate::telemetry::{self, CallDetails};
 
@@ -309,4 +307,49 @@ fn invalid_field_parts(error: &BadRequest) -> StatusParts {
     let mut parts = StatusParts::new(Code::InvalidArgument, ErrorReason::FieldInvalid);
     parts.details.push(pack_any("google.rpc.BadRequest", &fields));
     parts
+}
+
+pub(super) fn not_authenticated(cause: Option<&'static str>, message: String) -> Status {
+    let parts = StatusParts::new(Code::Unauthenticated, ErrorReason::NotAuthenticated);
+    match cause {
+        Some(cause) => parts.with_cause(cause).into_status(message),
+        None => parts.into_status(message),
+    }
+}
+
+/// Returns the status that ends a stream when the caller's token expires.
+pub(super) fn token_expired() -> Status {
+    let message = "the token has expired: retry with a new token, and pass the last resume_token if you have one";
+    not_authenticated(Some("TOKEN_EXPIRED"), message.to_owned())
+}
+
+pub(super) fn not_allowed(cause: &'static str, message: String) -> Status {
+    permission_denied(cause).into_status(message)
+}
+
+/// Returns the status for a call from another machine to a dealer without access control.
+pub(super) fn not_local() -> Status {
+    let message = "the dealer has no access control, so it answers only at localhost, and to no proxy. Start it with \
+                   --token-keys, or with --trust-callers if only your own platform can reach it";
+    not_allowed("WRONG_HOST", message.to_owned())
+}
+
+/// Returns the status for a caller who has none of the `needed` roles.
+pub(super) fn role_missing(needed: &[Role], message: String) -> Status {
+    let names: Vec<_> = needed.iter().map(|role| role.name()).collect();
+    permission_denied("ROLE_MISSING").with_metadata("neededRoles", &names.join(",")).into_status(message)
+}
+
+/// Returns the words that follow the missing role in a message, if the caller needs two roles at once.
+pub(super) fn describe_second_role(role: Option<Role>) -> String {
+    role.map_or_default(|role| format!(", together with the role {}", role.name()))
+}
+
+/// Returns the status for a player who requests a hand that they did not play, or that does not exist.
+pub(super) fn not_dealt_in_status() -> Status {
+    not_allowed("NOT_OWN_HAND", "you may only request hands that you were dealt into".to_owned())
+}
+
+fn permission_denied(cause: &'static str) -> StatusParts {
+    StatusParts::new(Code::PermissionDenied, ErrorReason::NotAllowed).with_cause(cause)
 }

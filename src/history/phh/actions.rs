@@ -1,9 +1,8 @@
 //! Reads the actions of a recorded hand, and checks that the dealer would deal the same cards (R3, R9, R23, R24, R27).
 
 use super::amounts::{Decimal, Unit};
-use super::cards::{self, CardPattern};
 use super::{LineResult, Move, MoveKind, Player, Problem, Show};
-use crate::engine::{Card, Street};
+use crate::engine::{Card, CardSet, Deck, Street};
 
 const ACTION_FORMS: &str = "d dh pN CARDS, d db CARD, pN pb, pN cbr AMOUNT, pN cc, pN f, pN sm, pN sm - or pN sm CARDS";
 /// The number of cards that a player has on third street.
@@ -83,7 +82,7 @@ fn normalise_action(action: &str) -> String {
 }
 
 fn read_cards(action: &str, cards: &str) -> Result<Vec<CardPattern>, Problem> {
-    cards::parse_cards(cards).map_err(|card| Problem::Card { text: normalise_action(action), card: card.to_owned() })
+    parse_cards(cards).map_err(|card| Problem::Card { text: normalise_action(action), card: card.to_owned() })
 }
 
 /// What a player does in an `sm` (show or muck) action.
@@ -414,4 +413,74 @@ impl<'a> Reader<'a> {
         }
         Ok(())
     }
+}
+
+/// A card as written in an action. Its rank, its suit or both may be `?`.
+#[derive(Clone, Copy, Debug)]
+pub enum CardPattern {
+    Known(Card),
+    /// A completely unknown card, written `??`.
+    Unknown,
+    /// A card with an unknown suit, such as `K?`. Only the rank of the inner card is meaningful.
+    RankOf(Card),
+    /// A card with an unknown rank, such as `?s`. Only the suit of the inner card is meaningful.
+    SuitOf(Card),
+}
+
+impl CardPattern {
+    fn parse(name: &str) -> Option<CardPattern> {
+        let with_ace_of_clubs = |letter| name.replace('?', letter).parse().ok();
+        match name.as_bytes() {
+            b"??" => Some(CardPattern::Unknown),
+            [_, b'?'] => with_ace_of_clubs("c").map(CardPattern::RankOf),
+            [b'?', _] => with_ace_of_clubs("A").map(CardPattern::SuitOf),
+            _ => name.parse().ok().map(CardPattern::Known),
+        }
+    }
+
+    const fn known_card(self) -> Option<Card> {
+        if let CardPattern::Known(card) = self { Some(card) } else { None }
+    }
+
+    /// Whether `card` matches the known rank and suit.
+    pub fn matches(self, card: Card) -> bool {
+        match self {
+            CardPattern::Known(known) => known == card,
+            CardPattern::Unknown => true,
+            CardPattern::RankOf(other) => other.rank() == card.rank(),
+            CardPattern::SuitOf(other) => other.suit() == card.suit(),
+        }
+    }
+}
+
+/// Parses cards such as `6dKd??`. On failure, returns the text that is not a card.
+fn parse_cards(mut cards: &str) -> Result<Vec<CardPattern>, &str> {
+    let mut read = Vec::new();
+    while !cards.is_empty() {
+        let name;
+        (name, cards) = cards.split_at(cards.char_indices().nth(2).map_or(cards.len(), |(end, _)| end));
+        read.push(CardPattern::parse(name).ok_or(name)?);
+    }
+    Ok(read)
+}
+
+// Builds the deck that deals the recorded cards (R9, R24, R27).
+
+/// Builds the deck in dealing order: third street one card at a time in player order, then one card for each player
+/// still in the hand, then the common card. Unknown cards and cards that were never dealt are filled in from the
+/// remaining cards, always in the same order. Returns the deck and these fillers.
+pub fn build_deck(players: usize, actions: &Actions<'_>) -> LineResult<(Deck, CardSet)> {
+    let everybody: Vec<usize> = (0..players).collect();
+    let third_street = std::iter::repeat_n(&everybody, 3);
+    let mut order = Vec::with_capacity(Card::COUNT);
+    for (round, dealt_to) in third_street.chain(&actions.later_streets).enumerate() {
+        let players = everybody.iter().filter(|player| dealt_to.contains(player));
+        order.extend(players.map(|&player| actions.hands[player].get(round)?.card.known_card()));
+    }
+    order.extend(actions.common_card.as_ref().map(|dealt| dealt.card.known_card()));
+    let known: CardSet = order.iter().copied().flatten().collect();
+    let deck = Deck::starting_with(&order);
+    // This cannot fail, because the reader has checked that no card is dealt twice and that there are enough cards.
+    let deck = deck.ok_or_else(|| (1, Problem::Refused("the cards do not form a valid deck".to_owned())))?;
+    Ok((deck, Card::all().filter(|&card| !known.contains(card)).collect()))
 }

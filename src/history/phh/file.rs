@@ -5,12 +5,12 @@ use std::hash::{DefaultHasher, Hasher};
 use std::io::Read;
 use std::path::Path;
 
-use toml_edit::{Document, Key, Table};
+use toml_edit::{Document, Item, Key, Table, TableLike, Value};
 
 use super::error::LineIndex;
 use super::fields::Fields;
 use super::parts::{Part, Parts};
-use super::{LineResult, ParsedHand, Problem, nested, read_hand};
+use super::{LineResult, ParsedHand, Problem, read_hand};
 use crate::text::describe_lookalike;
 
 /// The `variant` codes of the other games in the PHH specification. A code that is not listed here may be a misspelling
@@ -114,7 +114,7 @@ impl<R: Read> HandReader<R> {
     fn read_top_level_fields(&mut self, lines: &LineIndex<'_>, root: &Table) {
         let has_tables = root.iter().any(|(_, item)| item.is_table() || item.is_array_of_tables());
         let is_whole_file = self.parts.is_done();
-        let nested_hand_error = nested::find_hand_in_table(lines, &[], root);
+        let nested_hand_error = find_hand_in_table(lines, &[], root);
         if is_hand(root) || (is_whole_file && !self.is_phhs && !has_tables && nested_hand_error.is_none()) {
             self.has_top_level_hand = true;
             self.ready.push_back((Some("1".to_owned()), ParsedEntry::from_table(lines, root, 1)));
@@ -132,7 +132,7 @@ impl<R: Read> HandReader<R> {
         for (name, item) in root {
             // After a top-level hand, an item that is not a hand is one of its fields, and must not contain a hand.
             if self.has_top_level_hand && !item.as_table().is_some_and(is_hand) {
-                let nested_hand_error = nested::find_hand_in_field(lines, &[], root, name);
+                let nested_hand_error = find_hand_in_field(lines, &[], root, name);
                 self.queue_error_if_any(nested_hand_error);
                 continue;
             }
@@ -140,8 +140,7 @@ impl<R: Read> HandReader<R> {
             let line = lines.line_at_offset(root.key(name).and_then(Key::span).map_or(0, |span| span.start));
             let Some(table) = item.as_table() else {
                 // This field is outside any hand. If it contains an inline hand, prefer that more specific error.
-                let inline_hand_error =
-                    if item.is_value() { nested::find_hand_in_field(lines, &[], root, name) } else { None };
+                let inline_hand_error = if item.is_value() { find_hand_in_field(lines, &[], root, name) } else { None };
                 let error = inline_hand_error.unwrap_or_else(|| (line, Problem::NotAHand(name.to_owned())));
                 self.queue_error_if_any(Some(error));
                 // Report only the first stray field, because further ones usually have the same cause.
@@ -154,7 +153,7 @@ impl<R: Read> HandReader<R> {
 
     /// Queues the hand in the table `name`, which begins on `line`, and an error if another hand is nested in it.
     fn read_hand_table(&mut self, lines: &LineIndex<'_>, name: &str, table: &Table, line: usize) {
-        let nested_hand_error = nested::find_hand_in_table(lines, &[name], table);
+        let nested_hand_error = find_hand_in_table(lines, &[name], table);
         if nested_hand_error.is_some() && !is_hand(table) {
             // The table only wraps a nested hand, so do not also report its own missing fields.
             self.queue_error_if_any(nested_hand_error);
@@ -275,5 +274,55 @@ impl RecentNames {
         hasher.write(name.as_bytes());
         let hash = hasher.finish();
         self.newer.insert(hash, line).or_else(|| self.older.get(&hash).copied())
+    }
+}
+
+// Finds hands that are nested in TOML sub-tables or inline tables. The reader does not support such hands, so it
+// reports them instead of silently skipping them.
+
+/// Returns the error for the first hand nested in `table`, at any depth. `path` holds the keys that lead to `table`.
+fn find_hand_in_table(lines: &LineIndex<'_>, path: &[&str], table: &dyn TableLike) -> Option<(usize, Problem)> {
+    table.iter().find_map(|(name, _)| find_hand_in_field(lines, path, table, name))
+}
+
+/// Returns the error for the first hand nested in the field `name`. User-defined fields, whose names begin with `_`,
+/// may contain anything.
+fn find_hand_in_field(
+    lines: &LineIndex<'_>,
+    path: &[&str],
+    table: &dyn TableLike,
+    name: &str,
+) -> Option<(usize, Problem)> {
+    if name.starts_with('_') {
+        return None;
+    }
+
+    let (key, item) = table.get_key_value(name)?;
+    let path = [path, &[name]].concat();
+    let (kind, tables): (_, Vec<&dyn TableLike>) = match item {
+        Item::Table(table) => ("sub-table", vec![table]),
+        Item::ArrayOfTables(tables) => ("array of tables", tables.iter().map(|table| table as _).collect()),
+        Item::Value(value) => ("inline table", inline_tables(value)),
+        Item::None => return None,
+    };
+
+    tables.into_iter().find_map(|table| {
+        let is_hand = table.contains_key("variant") || table.contains_key("actions");
+        if !is_hand {
+            return find_hand_in_table(lines, &path, table);
+        }
+
+        let found = format!("in the {kind} {}", path.join("."));
+        let expected = "a separate header for each hand, such as [1]".to_owned();
+        let line = lines.line_at_offset(key.span().map_or(0, |span| span.start));
+        Some((line, Problem::Field { field: "a hand", found, expected }))
+    })
+}
+
+fn inline_tables(value: &Value) -> Vec<&dyn TableLike> {
+    match value {
+        Value::InlineTable(table) => vec![table],
+        Value::Array(values) => values.iter().flat_map(inline_tables).collect(),
+        _ => Vec::new(),
     }
 }

@@ -6,14 +6,9 @@
 
 mod actions;
 mod amounts;
-mod cards;
-mod deck;
-mod decode;
 mod error;
 mod fields;
 mod file;
-mod headers;
-mod nested;
 mod parts;
 pub mod play;
 mod rules;
@@ -21,12 +16,12 @@ mod write;
 
 pub(crate) use amounts::Unit;
 pub use error::Problem;
+use fields::Fields;
 pub use file::{HandReader, ParsedEntry};
+use rules::StandardCap;
 pub use write::{write, write_table};
 
 use crate::engine::{Card, CardSet, Deck, HouseRules, Seat, SeatSet, Street};
-use fields::Fields;
-use rules::StandardCap;
 
 /// A hand read from a PHH file. Amounts are integers in units of the smallest decimal place that the hand uses, such as
 /// 0.01. Players are indexed from 0, in file order.
@@ -176,7 +171,7 @@ type LineResult<T> = Result<T, (usize, Problem)>;
 fn read_hand(fields: &Fields<'_>) -> LineResult<ParsedHand> {
     let setup = fields.read_setup()?;
     let actions = actions::parse_actions(&setup.players, fields.unit, &fields.read_actions()?)?;
-    let (deck, fillers) = deck::build_deck(setup.players.len(), &actions)?;
+    let (deck, fillers) = actions::build_deck(setup.players.len(), &actions)?;
     let stacks = fields.read_finishing_stacks(&setup)?;
 
     Ok(ParsedHand {

@@ -1,11 +1,17 @@
 //! Splits a file at the headers of its hands while reading it. Only one hand at a time is in memory, and an error in
 //! one hand does not affect the others.
 
-use std::io::{self, Read};
+use std::io::{self, ErrorKind, Read};
+
+use toml_parser::Source;
+use toml_parser::lexer::Lexer;
+use toml_parser::lexer::TokenKind::{
+    self, Atom, BasicString, Comma, Comment, Dot, Eof, Equals, LeftCurlyBracket, LeftSquareBracket, LiteralString,
+    Newline, RightCurlyBracket, RightSquareBracket, Whitespace,
+};
 
 use super::Problem;
-use super::decode::Decoder;
-use super::headers::{self, ExceededLimit, MAX_BYTES};
+use crate::text::encoding::reject_zero_bytes;
 
 /// How many bytes are searched for the next header after a hand that exceeds a limit. The search is bounded because the
 /// input may be endless.
@@ -79,7 +85,7 @@ impl<R: Read> Parts<R> {
     fn buffer_until_next_header(&mut self) -> io::Result<Result<usize, ExceededLimit>> {
         loop {
             // Every part except the first begins with its own header, which the search must skip.
-            let length = match headers::find_next_header(self.complete_lines(), usize::from(!self.is_first)) {
+            let length = match find_next_header(self.complete_lines(), usize::from(!self.is_first)) {
                 Err(limit) => return Ok(Err(limit)),
                 Ok(Some(length)) => length,
                 Ok(None) if self.has_more_input && self.remaining_text().len() <= MAX_BYTES => {
@@ -163,5 +169,211 @@ impl<R: Read> Iterator for Parts<R> {
         });
         self.is_first = false;
         Some(part)
+    }
+}
+
+/// The maximum size of one hand in UTF-8. A hand with 20,000 raises is half this size.
+pub const MAX_BYTES: usize = 1024 * 1024;
+/// The maximum number of tokens (words, strings, punctuation marks and line ends) in one hand. An action takes three.
+const MAX_TOKENS: usize = 150_000;
+/// The maximum number of keys in one hand. Each dot outside strings and comments also counts, because a dot in a key
+/// creates a TOML table, for which the parser needs a kilobyte.
+const MAX_KEYS: usize = 10_000;
+/// The maximum nesting depth of brackets, and the maximum number of parts in a dotted key.
+const MAX_DEPTH: usize = 32;
+
+/// A limit that a hand exceeds.
+#[derive(Clone, Copy, Debug)]
+pub enum ExceededLimit {
+    Bytes,
+    Tokens,
+    Keys,
+    Depth,
+}
+
+impl ExceededLimit {
+    /// Returns the `found` and `expected` texts of the error for this limit.
+    pub fn describe(self) -> (&'static str, String) {
+        match self {
+            ExceededLimit::Bytes => ("too large", format!("at most {} MiB for one hand", MAX_BYTES >> 20)),
+            ExceededLimit::Tokens => ("too large", format!("at most {MAX_TOKENS} TOML tokens for one hand")),
+            ExceededLimit::Keys => ("too large", format!("at most {MAX_KEYS} keys for one hand")),
+            ExceededLimit::Depth => {
+                ("nested too deeply", format!("at most {MAX_DEPTH} levels of brackets or dotted keys"))
+            }
+        }
+    }
+}
+
+/// Returns the byte offset of the first header, such as `[1]`, at or after `from`.
+fn find_next_header(text: &str, from: usize) -> Result<Option<usize>, ExceededLimit> {
+    let tokens = Source::new(text).lex();
+    let mut headers =
+        HeaderScanner { tokens, count: 0, keys: 0, line: Vec::new(), arrays: 0, tables: 0, possible_header: None };
+    while let Some(start) = headers.read_line()? {
+        if let Some(header) = headers.detect_header(start)?.filter(|&header| header >= from) {
+            return Ok(Some(header));
+        }
+    }
+    Ok(None)
+}
+
+struct HeaderScanner<'a> {
+    tokens: Lexer<'a>,
+    /// The number of tokens read so far, excluding whitespace.
+    count: usize,
+    keys: usize,
+    /// The token kinds of the current line, excluding whitespace and comments.
+    line: Vec<TokenKind>,
+    /// The nesting depth of open arrays.
+    arrays: usize,
+    /// The nesting depth of open inline tables.
+    tables: usize,
+    /// The offset of the most recent line that looks like a header but is inside an open array. If the array is never
+    /// closed, that line is a real header.
+    possible_header: Option<usize>,
+}
+
+impl HeaderScanner<'_> {
+    /// Reads the next line, and returns the offset of its first token, or `None` if no line is left.
+    fn read_line(&mut self) -> Result<Option<usize>, ExceededLimit> {
+        self.line.clear();
+        let mut start = 0;
+        let mut key_parts = 1;
+        let mut bracket_depth = 0_usize;
+
+        for token in self.tokens.by_ref().filter(|token| token.kind() != Whitespace) {
+            self.count += 1;
+            self.keys += usize::from(matches!(token.kind(), Equals | Dot));
+            match token.kind() {
+                _ if self.count > MAX_TOKENS => return Err(ExceededLimit::Tokens),
+                _ if self.keys > MAX_KEYS => return Err(ExceededLimit::Keys),
+                _ if key_parts > MAX_DEPTH || bracket_depth > MAX_DEPTH => return Err(ExceededLimit::Depth),
+                Newline | Eof => return Ok(Some(start)),
+                Comment => continue,
+                Dot => key_parts += 1,
+                Equals | Comma => key_parts = 1,
+                LeftSquareBracket | LeftCurlyBracket => bracket_depth += 1,
+                RightSquareBracket | RightCurlyBracket => bracket_depth = bracket_depth.saturating_sub(1),
+                _ => {}
+            }
+
+            if self.line.is_empty() {
+                start = token.span().start();
+            }
+            self.line.push(token.kind());
+        }
+        Ok(None)
+    }
+
+    /// Returns the offset of the next hand's header, if the current line reveals it. The header is either the current
+    /// line, which begins at `start`, or an earlier line that turns out to be a header.
+    fn detect_header(&mut self, start: usize) -> Result<Option<usize>, ExceededLimit> {
+        match self.line[..] {
+            [LeftSquareBracket, Atom | LiteralString | BasicString, RightSquareBracket] if self.arrays > 0 => {
+                self.possible_header = Some(start);
+                Ok(None)
+            }
+            // A header begins a hand even if it lacks its closing bracket or follows an unclosed inline table. A dotted
+            // header such as `[1.notes]` belongs to the previous hand.
+            [LeftSquareBracket, Atom | LiteralString | BasicString, ref rest @ ..]
+                if self.arrays == 0 && rest.first() != Some(&Dot) =>
+            {
+                Ok(Some(start))
+            }
+            _ => self.count_brackets(),
+        }
+    }
+
+    /// Updates the nesting depths with the brackets of the current line. If the line shows that an array was never
+    /// closed, an earlier line in that array that looked like a header really was one. Returns its offset in that case.
+    fn count_brackets(&mut self) -> Result<Option<usize>, ExceededLimit> {
+        for kind in &self.line {
+            match kind {
+                LeftSquareBracket => self.arrays += 1,
+                RightSquareBracket => self.arrays = self.arrays.saturating_sub(1),
+                LeftCurlyBracket => self.tables += 1,
+                RightCurlyBracket => self.tables = self.tables.saturating_sub(1),
+                // `name = value` is not allowed in an array, so the array was not closed.
+                Equals if self.arrays > 0 && self.tables == 0 => {
+                    self.arrays = 0;
+                    if self.possible_header.is_some() {
+                        return Ok(self.possible_header.take());
+                    }
+                }
+                _ => {}
+            }
+            if self.arrays + self.tables > MAX_DEPTH {
+                return Err(ExceededLimit::Depth);
+            }
+        }
+
+        if self.arrays == 0 {
+            self.possible_header = None;
+        }
+        Ok(None)
+    }
+}
+
+// Decodes a file one chunk at a time, by the rules of [`crate::text::encoding`].
+//
+// Invalid bytes become U+FFFD. That is harmless in a name or a comment, and causes an error in any field that is used.
+
+const CHUNK_BYTES: usize = 64 * 1024;
+const BYTE_ORDER_MARK: char = '\u{feff}';
+
+pub struct Decoder<R> {
+    input: R,
+    decoder: encoding_rs::Decoder,
+}
+
+impl<R: Read> Decoder<R> {
+    pub fn new(input: R) -> Decoder<R> {
+        Decoder { input, decoder: encoding_rs::UTF_8.new_decoder() }
+    }
+
+    /// Appends the available input to `text`, without waiting for a pipe to fill a whole chunk. Returns false at the
+    /// end of the input, and must not be called again then.
+    fn read_into(&mut self, text: &mut String) -> io::Result<bool> {
+        let mut bytes = vec![0; CHUNK_BYTES];
+        let count = match self.input.read(&mut bytes) {
+            Err(error) if error.kind() == ErrorKind::Interrupted => return Ok(true),
+            read => read?,
+        };
+
+        let mut chunk = String::with_capacity(self.decoder.max_utf8_buffer_length(count).unwrap_or_default());
+        _ = self.decoder.decode_to_string(&bytes[..count], &mut chunk, count == 0);
+        reject_zero_bytes(&chunk)?;
+        // Remove byte order marks everywhere, because concatenated files have them in the middle too.
+        text.extend(chunk.split(BYTE_ORDER_MARK));
+        Ok(count > 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A reader that returns one byte at a time.
+    struct OneByteReader<'a>(&'a [u8]);
+
+    impl Read for OneByteReader<'_> {
+        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+            self.0.read(&mut buffer[..1])
+        }
+    }
+
+    #[test]
+    fn characters_split_across_chunks_are_decoded() {
+        let plain = "a = 'é李🂡'\n";
+        let marked = format!("{BYTE_ORDER_MARK}{plain}");
+        let utf16 = |bytes: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
+        for bytes in [plain.into(), marked.clone().into_bytes(), utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)] {
+            let mut decoder = Decoder::new(OneByteReader(&bytes));
+            let mut read = String::new();
+            while decoder.read_into(&mut read).expect("bytes in memory") {}
+
+            assert_eq!(read, plain);
+        }
     }
 }

@@ -3,14 +3,17 @@
 //! A chip of the default currency is written as one cent, because trackers expect dollars from `PokerStars` and many
 //! skip play-money hands. Other currencies are written as plain chips.
 
-mod header;
 mod names;
-mod summary;
 
 use std::fmt::Write;
 
+use sha2::{Digest, Sha256};
+
 use super::{AutoActionReason, EndedHand, GameEvent, GameEventKind, PotPart};
-use crate::engine::{Action, Card, Chips, Low, LowClass, PerSeat, Rank, Seat, SeatSet, Street};
+use crate::engine::{
+    Action, Award, Card, Chips, Currency, Low, LowClass, PerSeat, Player, Rank, Seat, SeatSet, ShowdownStatus, Street,
+};
+use crate::history::times::to_new_york_time;
 use crate::ledger::HandId;
 
 /// Writes a hand, including its trailing empty lines. Returns `None` for a voided hand, because trackers would count it
@@ -20,7 +23,7 @@ pub fn write(ended: &EndedHand, seat_count: u8, sitting_out: SeatSet, level: Opt
         return None;
     }
 
-    let mut text = header::write_header(ended, seat_count, level);
+    let mut text = write_header(ended, seat_count, level);
     let names = names::player_names(ended);
     for (seat, _) in ended.players() {
         let player = &names[seat];
@@ -35,7 +38,7 @@ pub fn write(ended: &EndedHand, seat_count: u8, sitting_out: SeatSet, level: Opt
         play.write_event(event);
     }
     play.write_showdown();
-    Some(play.text + &play.winnings_text + &summary::write_summary(ended, &names, &play.outcomes) + "\n\n\n")
+    Some(play.text + &play.winnings_text + &write_summary(ended, &names, &play.outcomes) + "\n\n\n")
 }
 
 /// Derives the number that trackers use to identify a hand. It must fit into 63 bits, whereas a hand ID has 128.
@@ -311,4 +314,128 @@ fn visible_player_cards(ended: &EndedHand, seat: Seat) -> Option<Vec<Card>> {
     let down: Vec<Card> = player.down().map(|position| ended.known.card(position)).collect::<Option<_>>()?;
     let (first, last) = down.split_at_checked(2)?;
     Some(first.iter().copied().chain(player.board()).chain(last.iter().copied()).collect())
+}
+
+/// Writes both header lines. The currency goes at the end, where trackers ignore it.
+fn write_header(ended: &EndedHand, seat_count: u8, level: Option<u32>) -> String {
+    let opening = ended.hand.opening();
+    let stakes = ended.hand.stakes();
+    let bets = format!("{}/{}", format_amount(ended, stakes.small_bet()), format_amount(ended, stakes.big_bet()));
+    let currency = &opening.currency;
+    let table = names::table_name(ended);
+
+    let (game, table) = match level {
+        Some(level) => {
+            let number = tournament_number(currency);
+            // Replace spaces, because trackers read only the first word after the number as the table name.
+            let table = table.replace(' ', "_");
+            (
+                format!("Tournament #{number}, Razz Limit - Level {} ({bets})", roman_numeral(level)),
+                format!("{number} {table}"),
+            )
+        }
+        None if currency.is_default() => (format!(" Razz Limit ({bets} USD)"), table),
+        None => (format!(" Razz Limit ({bets})"), table),
+    };
+
+    format!(
+        "PokerStars Hand #{number}: {game} - {time} ET\nTable '{table}' {seat_count}-max{currency}\n",
+        number = hand_number(ended.id),
+        // The hour has no leading zero.
+        time = to_new_york_time(ended.began_at).strftime("%Y/%m/%d %-H:%M:%S"),
+        currency = if currency.is_default() { String::new() } else { format!(" (currency {})", currency.as_str()) },
+    )
+}
+
+/// Derives the number by which trackers group a tournament's hands. Each tournament has its own currency, so all its
+/// tables get the same number.
+fn tournament_number(currency: &Currency) -> u64 {
+    Sha256::digest(currency.as_str()).iter().take(5).fold(0, |number, &byte| number << 8 | u64::from(byte))
+}
+
+/// Formats a number as a Roman numeral. Trackers do not recognise D or M, so each hundred is written as C.
+fn roman_numeral(number: u32) -> String {
+    const NUMERALS: [(u32, &str); 9] =
+        [(100, "C"), (90, "XC"), (50, "L"), (40, "XL"), (10, "X"), (9, "IX"), (5, "V"), (4, "IV"), (1, "I")];
+    let mut text = String::new();
+    let mut rest = number;
+    for (value, numeral) in NUMERALS {
+        text.extend((0..rest / value).map(|_| numeral));
+        rest %= value;
+    }
+    text
+}
+
+/// Writes the summary section: the pot, the rake and each player's outcome.
+fn write_summary(ended: &EndedHand, names: &PerSeat<String>, outcomes: &PerSeat<PlayerOutcome>) -> String {
+    let hand = &ended.hand;
+    let pot = format_amount(ended, hand.total_pot());
+    let rake = format_amount(ended, hand.rake_taken());
+    let mut text = format!("*** SUMMARY ***\nTotal pot {pot}{} | Rake {rake}\n", format_pots(ended));
+    // Writing to a string cannot fail.
+    if let Some(card) = hand.common() {
+        let _ = writeln!(text, "Board [{card}]");
+    }
+    for (seat, _) in ended.players() {
+        let _ = writeln!(text, "Seat {seat}: {} {}", names[seat], describe_outcome(ended, seat, &outcomes[seat]));
+    }
+    text
+}
+
+/// Lists the amount of each pot after the rake, if there are several pots. These amounts plus the rake equal the total
+/// pot.
+fn format_pots(ended: &EndedHand) -> String {
+    let [sides @ .., main] = ended.hand.awards() else { return String::new() };
+    if sides.is_empty() {
+        return String::new();
+    }
+    let net = |award: &Award| format_amount(ended, award.amount - award.rake);
+    let side_pots = sides.iter().rev().map(|award| {
+        let suffix = if sides.len() == 1 { String::new() } else { format!("-{}", award.pot) };
+        format!(" Side pot{suffix} {}.", net(award))
+    });
+    format!(" Main pot {}.{}", net(main), side_pots.collect::<String>())
+}
+
+fn describe_outcome(ended: &EndedHand, seat: Seat, outcome: &PlayerOutcome) -> String {
+    if let Some(street) = outcome.folded_on {
+        let street_name = match street {
+            Street::Third => "3rd Street",
+            Street::Fourth => "4th Street",
+            Street::Fifth => "5th Street",
+            Street::Sixth => "6th Street",
+            Street::Seventh => "River",
+        };
+        let did_not_bet = if street == Street::Third && !outcome.has_bet { " (didn't bet)" } else { "" };
+        return format!("folded on the {street_name}{did_not_bet}");
+    }
+
+    let showing = ended.hand.player(seat).map(Player::showing);
+    let cards = visible_player_cards(ended, seat).map(|cards| format_cards(&cards));
+    let won = format_amount(ended, outcome.won);
+    match (showing, cards, ended.hand.shown_low(seat)) {
+        // A side pot can be won without showing, and trackers read that win only from this line.
+        (Some(ShowdownStatus::Mucked), ..) if outcome.won > Chips::ZERO => format!("collected ({won})"),
+        (Some(ShowdownStatus::Shown), Some(cards), Some(low)) if outcome.won > Chips::ZERO => {
+            format!("showed [{cards}] and won ({won}) with {}", format_low(low))
+        }
+        (Some(ShowdownStatus::Shown), Some(cards), Some(low)) => {
+            format!("showed [{cards}] and lost with {}", format_low(low))
+        }
+        (Some(ShowdownStatus::Mucked), Some(cards), _) => format!("mucked [{cards}]"),
+        (Some(ShowdownStatus::Mucked), None, _) => "mucked".to_owned(),
+        _ => format!("collected ({won})"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+
+    #[test]
+    fn levels_are_written_as_roman_numerals() {
+        assert_eq!(
+            [1, 4, 9, 14, 38, 49, 199].map(super::roman_numeral),
+            ["I", "IV", "IX", "XIV", "XXXVIII", "XLIX", "CXCIX"]
+        );
+    }
 }

@@ -5,14 +5,11 @@ use std::time::Duration;
 
 use anyhow::Context;
 
+use super::CALLERS_PER_CONNECTION;
 use super::report::Metrics;
 use crate::client::{Address, Client, FailedCall, Request, SuccessfulCall};
 use crate::lab::players::Dice;
 use crate::world::World;
-
-/// How many callers share each connection to a service. Extra connections mean more work for client and server: with 64
-/// callers, the load test and the echo test are both fastest over a single connection.
-pub(super) const CALLERS_PER_CONNECTION: u32 = 64;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a request is retried before the run fails, in microseconds.

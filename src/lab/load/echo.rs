@@ -13,10 +13,9 @@ use tokio::task::{JoinHandle, JoinSet};
 use super::connections::Connections;
 use super::report::{EchoResult, Metrics};
 use crate::client::Request;
-use crate::grpc;
-use crate::pb;
 use crate::store::Store;
 use crate::world::World;
+use crate::{grpc, pb};
 
 /// A running echo service, and its measurements so far.
 pub(super) struct EchoService {

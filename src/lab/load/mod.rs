@@ -5,7 +5,6 @@ mod cpu;
 mod driver;
 mod echo;
 mod journal;
-mod pace;
 mod report;
 mod watchers;
 
@@ -14,19 +13,23 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::runtime::{Builder, Handle, Runtime};
-use tokio::task::JoinSet;
-
-use crate::client::Address;
-use crate::store::Store;
-use crate::world::World;
 use connections::Connections;
 use cpu::CpuTime;
 pub(crate) use driver::is_load_player;
 use driver::{Driver, SharedState, StopCondition};
 use echo::EchoService;
 pub use report::Report;
+use tokio::runtime::{Builder, Handle, Runtime};
+use tokio::task::JoinSet;
 pub use watchers::{WatchPlan, WatchReport, Watchers};
+
+use crate::client::Address;
+use crate::store::Store;
+use crate::world::World;
+
+/// How many callers share each connection to a service. Extra connections mean more work for client and server: with 64
+/// callers, the load test and the echo test are both fastest over a single connection.
+const CALLERS_PER_CONNECTION: u32 = 64;
 
 /// The configuration of a load test.
 #[derive(Clone)]

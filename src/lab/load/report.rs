@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 use parking_lot::Mutex;
 
-use super::connections::CALLERS_PER_CONNECTION;
+use super::CALLERS_PER_CONNECTION;
 use super::cpu::CpuTime;
 
 /// The highest latency that a histogram can record, in microseconds. It exceeds the retry timeout.

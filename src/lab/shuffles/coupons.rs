@@ -1,9 +1,8 @@
 //! The coupon collector's test: how many hands it takes until each of the 52 cards has been on top of the deck. Such a
 //! sequence of hands is called a collection.
 
-use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::{chi_square, guaranteed_event_count};
+use super::statistics::{chi_square, guaranteed_event_count, to_float};
 use crate::engine::Card;
 
 /// Collections of this many hands or more are counted together. Only one collection in 10^11 is that long.

@@ -4,8 +4,22 @@ use std::num::NonZero;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
-use super::family::{Cards, FAMILIES};
+use super::family::{Cards, TestFamily};
 use super::report::Report;
+use super::{coupons, gaps, neighbours, permutations, poker, positions, repeats, runs, serial};
+
+/// All test families. The heat map shows the counts of the first one.
+const FAMILIES: [TestFamily; 9] = [
+    positions::FAMILY,
+    neighbours::FAMILY,
+    serial::FAMILY,
+    repeats::FAMILY,
+    runs::FAMILY,
+    gaps::FAMILY,
+    permutations::FAMILY,
+    coupons::FAMILY,
+    poker::FAMILY,
+];
 
 /// The number of hands in a block, which one thread shuffles and counts. Consecutive hands are compared only within a
 /// block. The counts therefore do not depend on the number of cores, and memory use does not grow with the number of

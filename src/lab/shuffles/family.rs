@@ -1,7 +1,6 @@
-//! The list of statistical tests, grouped into families, and the type of their results.
+//! What a family of statistical tests provides, and the type of its results.
 
-use super::chance::{chi_square_tail, normal_tail};
-use super::{coupons, gaps, neighbours, permutations, poker, positions, repeats, runs, serial};
+use super::statistics::{chi_square_tail, normal_tail};
 use crate::engine::Card;
 
 /// The shuffled deck of one hand, as card indexes from the top down.
@@ -16,19 +15,6 @@ pub(super) struct TestFamily {
     /// Computes the results from the counts.
     pub outcomes: fn(&[u64]) -> Vec<Outcome>,
 }
-
-/// All test families. The heat map shows the counts of the first one.
-pub(super) const FAMILIES: [TestFamily; 9] = [
-    positions::FAMILY,
-    neighbours::FAMILY,
-    serial::FAMILY,
-    repeats::FAMILY,
-    runs::FAMILY,
-    gaps::FAMILY,
-    permutations::FAMILY,
-    coupons::FAMILY,
-    poker::FAMILY,
-];
 
 /// The distribution of a statistic if the shuffle is fair.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

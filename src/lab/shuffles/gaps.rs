@@ -1,7 +1,7 @@
 //! The gap test: how many hands pass between two hands whose first card has the suit clubs.
 
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::{chi_square, guaranteed_event_count};
+use super::statistics::{chi_square, guaranteed_event_count};
 use crate::engine::{Card, Suit};
 
 /// Gaps of this length or more are counted together.

@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use super::chance::to_float;
 use super::report::Report;
+use super::statistics::to_float;
 use crate::engine::Card;
 
 /// The width and height of a cell, in pixels. `LEFT` and `TOP` give the position of the map in the same unit.

@@ -1,6 +1,5 @@
 //! Statistical tests of the service's shuffle over millions of decks.
 
-pub mod chance;
 mod coupons;
 mod examine;
 mod family;
@@ -14,7 +13,7 @@ mod repeats;
 mod report;
 mod runs;
 mod serial;
-mod table;
+pub mod statistics;
 
 pub use examine::{BLOCK, examine};
 pub use family::{Cards, NullDistribution, Outcome};

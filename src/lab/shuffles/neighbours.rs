@@ -1,9 +1,8 @@
 //! Tests that every card follows every other card with the same probability. The deck is treated as a cycle, so each
 //! card has one neighbour on each side in every hand, and the exact distribution of the counts is known.
 
-use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::{CELLS, cell_index};
+use super::statistics::{CELLS, cell_index, to_float};
 
 pub(super) const FAMILY: TestFamily =
     TestFamily { cells: CELLS, count: count_adjacent_cards, outcomes: compute_test_results };

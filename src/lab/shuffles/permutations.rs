@@ -2,7 +2,7 @@
 //! cards. The groups do not overlap, so their orders are independent.
 
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::uniformity_chi_square;
+use super::statistics::uniformity_chi_square;
 
 const GROUP_SIZE: usize = 5;
 

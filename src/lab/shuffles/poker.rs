@@ -3,7 +3,7 @@
 //! the next.
 
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::chi_square;
+use super::statistics::chi_square;
 
 const GROUP_SIZE: usize = 5;
 const GROUPS: usize = 10;

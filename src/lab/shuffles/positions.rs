@@ -1,7 +1,7 @@
 //! Tests that every card is equally likely at every position.
 
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::{CELLS, cell_index, independence_chi_square, uniformity_chi_square};
+use super::statistics::{CELLS, cell_index, independence_chi_square, uniformity_chi_square};
 use crate::engine::Card;
 
 pub(super) const FAMILY: TestFamily =

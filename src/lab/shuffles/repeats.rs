@@ -1,9 +1,8 @@
 //! Tests that consecutive hands have no more cards in the same positions than chance predicts, and that no two hands in
 //! a block are identical.
 
-use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::chi_square;
+use super::statistics::{chi_square, to_float};
 
 /// Hands that match the previous hand in this many positions or more are counted together.
 const MAX_MATCHES: usize = 6;

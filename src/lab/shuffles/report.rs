@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use super::chance::{distance, distance_tail, to_float};
 use super::family::{NullDistribution, Outcome};
+use super::statistics::{distance, distance_tail, to_float};
 
 /// The probability that a fair shuffle fails at least one test. Each test gets an equal share of this probability.
 pub const LIMIT: f64 = 1e-6;

@@ -1,9 +1,8 @@
 //! The runs test, which checks the lengths of rising and falling sequences of hands. Hands are compared by their first
 //! ten cards, read as the digits of a number. Ties practically never occur.
 
-use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::{chi_square, guaranteed_event_count};
+use super::statistics::{chi_square, guaranteed_event_count, to_float};
 
 /// Runs of this length or more are counted together.
 const MAX_LENGTH: usize = 6;

@@ -1,8 +1,7 @@
 //! Tests that the first and last cards of a hand are independent of each other and of the next hand.
 
-use super::chance::to_float;
 use super::family::{Cards, Outcome, TestFamily};
-use super::table::{CELLS, cell_index, independence_chi_square, uniformity_chi_square};
+use super::statistics::{CELLS, cell_index, independence_chi_square, to_float, uniformity_chi_square};
 use crate::engine::Card;
 
 pub(super) const FAMILY: TestFamily =

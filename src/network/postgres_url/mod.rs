@@ -2,13 +2,11 @@
 //! reads the parameters of each.
 
 mod parameters;
-mod rules;
 
 use std::net::Ipv6Addr;
 
-pub(crate) use parameters::Parameters;
+pub(crate) use parameters::{Parameters, is_secret};
 use percent_encoding::percent_decode_str;
-pub(crate) use rules::is_secret;
 use url::form_urlencoded;
 
 /// Keywords that distinguish a connection string from a file path.
@@ -89,7 +87,7 @@ impl<'a> UrlParts<'a> {
     /// handles single values.
     fn per_server_values(&self, name: &str, before_path: &[&str]) -> Vec<String> {
         let list_from_env =
-            || rules::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
+            || parameters::env_value(name).filter(|list| list.contains(',') && before_path.concat().is_empty());
         match self.query_parameter(name).or_else(list_from_env) {
             Some(list) => list.split(',').map(str::to_owned).collect(),
             None => before_path.iter().copied().map(percent_decode).collect(),
@@ -98,10 +96,10 @@ impl<'a> UrlParts<'a> {
 
     pub fn requires_primary(&self) -> Result<bool, &'static str> {
         let given = self.query_parameter("target_session_attrs");
-        if given.as_deref().is_some_and(|given| !rules::PRIMARY_TARGETS.contains(&given)) {
+        if given.as_deref().is_some_and(|given| !parameters::PRIMARY_TARGETS.contains(&given)) {
             return Err("target_session_attrs is not read-write, but the dealer needs a primary");
         }
-        let target = given.or_else(|| rules::env_value("target_session_attrs"));
+        let target = given.or_else(|| parameters::env_value("target_session_attrs"));
         Ok(matches!(target.as_deref(), Some("read-write" | "primary")))
     }
 
@@ -192,7 +190,7 @@ fn validate_query_string(query: &str) -> Result<(), &'static str> {
     let mut is_suspect = query.contains('@');
     for (name, value) in split_query(query) {
         let value = value.ok_or("a parameter has no =")?;
-        if !rules::is_known(&name) {
+        if !parameters::is_known(&name) {
             let is_word =
                 name.len() <= 40 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte));
             if is_suspect || !is_word {

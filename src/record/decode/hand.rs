@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::settings::{decode_cut_time, decode_settings};
+use super::table::{decode_cut_time, decode_settings};
 use super::{
     Decoded, bad_field, decode_32_bytes, decode_chips, decode_currency, decode_each, decode_enum, decode_key,
     decode_name, decode_player, decode_pledge, decode_seat, require_field,

@@ -1,7 +1,6 @@
 //! Decodes records from bytes. Decoding is strict, and never panics.
 
 mod hand;
-mod settings;
 mod table;
 mod wallet;
 

@@ -3,9 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use super::chance::to_float;
 use super::heads_up::HeadsUpSpot;
-use super::model::{Comparison, Model};
+use super::model::{Comparison, Model, to_float};
 use super::signal::FraudSignal;
 use super::{Kind, Suspicion, SuspiciousPair, Verdict};
 use crate::engine::Seat;

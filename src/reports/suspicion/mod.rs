@@ -8,16 +8,16 @@
 //! `docs/audit/fraud.md` describes the limits. After changing the method, update the rates on that page with
 //! `cargo bench -p razz-dealer-bench --bench cheaters`.
 
-mod chance;
 mod conduct;
 mod detector;
 mod heads_up;
 mod model;
 mod signal;
 
-use crate::ledger::HandId;
 pub use conduct::encode_actions;
 pub use detector::Detector;
+
+use crate::ledger::HandId;
 
 /// The detector's results for a period.
 #[derive(Clone, PartialEq, Debug, Default)]

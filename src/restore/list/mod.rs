@@ -1,10 +1,6 @@
 //! Lists what a restore has lost, by comparing the old database with the restored one.
 
-mod departures;
-mod levels;
 mod line;
-mod order;
-mod protections;
 mod requests;
 mod tables;
 
@@ -91,7 +87,7 @@ impl Losses {
         restored.finish().await?;
 
         losses.lines.extend(requests::build_lines(&staff, payments.lost, &mut losses.notes)?);
-        losses.notes.extend(levels::describe_running_levels(&tables, Micros(World::system().now())));
+        losses.notes.extend(tables::describe_running_levels(&tables, Micros(World::system().now())));
         losses.omit_payments(&choices.omitted_payments);
         if let Some(time) = later_release {
             losses.notes.push(allow_only_as_check(time, is_held.await)?);
@@ -115,10 +111,10 @@ impl Losses {
         currencies: &BTreeSet<&str>,
     ) -> anyhow::Result<()> {
         if !currencies.is_empty() {
-            departures::check_currencies(old, currencies).await?;
+            tables::check_currencies(old, currencies).await?;
         }
 
-        let voids = protections::find_lost_voids(old, tables, &mut self.notes).await;
+        let voids = tables::find_lost_voids(old, tables, &mut self.notes).await;
         let voids = self.take_or_note_gap(old.tolerate(voids).await?, "voided hands");
         let changed = tables::read_changed_tables(old, restored, tables, &mut self.notes).await;
         let changed = self.take_or_note_gap(old.tolerate(changed).await?, "changes to tables");
@@ -126,13 +122,12 @@ impl Losses {
         let old_lease = self.take_or_note_gap(old.tolerate(old_lease).await?, "lease");
 
         self.lines.extend(voids);
-        self.lines.extend(changed.iter().flat_map(protections::find_lost_card_keys));
-        self.lines.extend(changed.iter().filter_map(protections::find_lost_guest_list));
+        self.lines.extend(changed.iter().flat_map(tables::find_lost_card_keys));
+        self.lines.extend(changed.iter().filter_map(tables::find_lost_guest_list));
         if !currencies.is_empty() {
-            self.lines.extend(departures::find_lost_departures(tables, &changed, currencies, &mut self.notes));
+            self.lines.extend(tables::find_lost_departures(tables, &changed, currencies, &mut self.notes));
         }
-        self.lines
-            .extend(changed.iter().filter_map(|it| protections::find_lost_close(it, currencies, &mut self.notes)));
+        self.lines.extend(changed.iter().filter_map(|it| tables::find_lost_close(it, currencies, &mut self.notes)));
         // Nobody would renew the backup's lease, so no table would deal.
         if old_lease == Some(false) && restored.has_lease().await? == Some(true) {
             self.lines.push(Line::new(Call::EndLease, String::new(), String::new(), Micros::default()));

@@ -23,20 +23,16 @@ pub(crate) mod stamps;
 mod state;
 mod store;
 #[expect(missing_docs, reason = "only `internal` exports it")]
-pub(crate) mod suspension;
-#[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod tournaments;
-mod wallet_lists;
 pub(crate) mod webhooks;
 pub(super) mod writable;
 
-pub use audit::bulk::BulkAudit;
+pub use audit::bulk::{BulkAudit, DealtHand, HandSweep, SweptHand, SweptRange};
 pub use audit::log::{HandColumns, KnownLeaf, LogAudit, TableColumns};
 pub use audit::records::{AuditReads, AuditedHand, Orphan, Row, StoredRecord, StoredTransfer, StoredWallet, Total};
 pub use audit::reports::{ReportAudit, StoredHand as StoredHandRow, StoredOpening, StoredSeat, StoredSum, SumId};
 pub use audit::rows::{RepeatedLeaf, RowAudit};
 pub use audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
-pub use audit::sweep::{DealtHand, HandSweep, SweptHand, SweptRange};
 pub use catch_up::{CatchUp, Progress};
 pub use commit::{Act, Commit, Deal, End, NewTransfer, RequestKey, TableChange};
 pub(crate) use commit::{encode_guests, idle_check_delay_ms, turn_check_delay_ms};
@@ -48,12 +44,14 @@ pub use hand_lists::{HandEnd, HandLists, HandQuery, HandWithRecords};
 pub use lease::LeaseStore;
 pub(crate) use link::LinkFault;
 pub use link::{Heartbeat, Link};
-pub use lists::{ListedTable, LobbyFilter, TransferQuery, TransferScope};
+pub(super) use lists::requested_side_sql;
+pub use lists::{
+    ListedTable, LobbyFilter, PaymentQuery, PlayerTransferQuery, TransferCursor, TransferQuery, TransferScope,
+    WalletFilter, WalletLists,
+};
 pub use log::{HeadUpdate, LinkedRecord, LogStore, StoredLeaf, StoredLog};
 pub use parts::Parts;
 pub use stamps::{Instance, Reach, StampStore, Stamps};
 pub use state::{Epoch, LatestHand, OpenHand, PlayTotals, Position, SeenTable, StoredHand, StoredTable};
 pub use store::Store;
-pub(super) use wallet_lists::requested_side_sql;
-pub use wallet_lists::{PaymentQuery, PlayerTransferQuery, TransferCursor, WalletFilter, WalletLists};
 pub(crate) use writable::Writable;

@@ -1,22 +1,21 @@
 //! The parts of a store.
 
-use super::audit::bulk::BulkAudit;
+use super::audit::bulk::{BulkAudit, HandSweep};
 use super::audit::log::LogAudit;
 use super::audit::reports::ReportAudit;
 use super::audit::rows::RowAudit;
 use super::audit::schema::SchemaAudit;
-use super::audit::sweep::HandSweep;
 use super::catch_up::CatchUp;
 use super::currencies::CurrencyLists;
 use super::hand_lists::MonthlyPartitions;
 use super::lease::LeaseStore;
 use super::link::{Heartbeat, Link};
+use super::lists::WalletLists;
 use super::log::LogStore;
 use super::reports::ReportStore;
 use super::staff::StaffStore;
 use super::stamps::StampStore;
 use super::tournaments::ClockStore;
-use super::wallet_lists::WalletLists;
 use super::webhooks::WebhookStore;
 
 /// The parts of a store. Each kind of data other than records has its own small trait. Only what SQLite lacks or

@@ -8,13 +8,12 @@
 //! `store`, `bulk_audit`, `catch_up`, `deck_keys`, `hand_sweep`, `log`, `reports`, `row_audit`, `staff`, `stamps`,
 //! `tournaments`, `wallet_lists` and `webhooks`.
 
-mod bulk_audit;
+mod audit;
 mod catch_up;
 mod clock;
 mod currencies;
 mod deck_keys;
 mod error;
-mod hand_sweep;
 mod lease;
 mod link;
 mod log;
@@ -22,7 +21,6 @@ mod migrate;
 mod notify;
 mod read;
 mod reports;
-mod row_audit;
 mod schema;
 mod settings;
 pub(super) mod snapshot;
@@ -40,8 +38,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(crate) use internal::*;
-pub(crate) use migrate::old_dealers::wait_for_old_dealers;
-pub(crate) use migrate::{UpgradeOutcome, check_database_is_suitable, upgrade_database_schema};
+pub(crate) use migrate::{UpgradeOutcome, check_database_is_suitable, upgrade_database_schema, wait_for_old_dealers};
 pub use settings::PostgresSettings;
 use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;

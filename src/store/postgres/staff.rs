@@ -6,8 +6,7 @@ use async_trait::async_trait;
 use sqlx::{query, query_as};
 
 use super::link::pool::{DecodeRow, Statement, TypedQuery};
-use super::write::suspension::LOCK_PLAYER;
-use super::write::transaction::insert_transfer_query;
+use super::write::transaction::{LOCK_PLAYER, insert_transfer_query};
 use super::{PostgresStore, values};
 use crate::engine::PlayerId;
 use crate::store::interface::staff::{PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};

@@ -293,7 +293,7 @@ impl SchemaAudit for PostgresStore {
     }
 
     async fn find_false_declarations(&self) -> Result<Vec<String>, StoreError> {
-        schema::scan::find_false_declarations(&self.shares.lists).await
+        schema::declarations::find_false_declarations(&self.shares.lists).await
     }
 
     async fn missing_keys(&self) -> Result<Vec<MissingKey>, StoreError> {

@@ -5,7 +5,6 @@ pub(super) mod hand_search;
 pub(super) mod lease;
 pub(super) mod locks;
 pub(super) mod log;
-pub(super) mod log_audit;
 pub(super) mod migrations;
 pub(super) mod report_audit;
 pub(super) mod schema;

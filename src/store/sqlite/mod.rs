@@ -5,35 +5,26 @@
 //! time, so a read never sees an uncommitted batch. Lists and slow reads have separate connections. A commit is on disk
 //! before it is acknowledged, and before any other connection sees it.
 
-mod audit_reads;
-mod audited_hands;
+mod audit;
 mod backup;
-mod bulk_audit;
 mod connection;
 mod currencies;
 mod deck_keys;
 mod error;
 mod file;
-mod hand_lists;
-mod hands;
 mod lease;
 mod lists;
 mod lock;
 mod log;
-mod log_audit;
-mod orphans;
 mod read_only;
 mod reports;
-mod row_audit;
 mod rows;
 mod schema;
 pub(super) mod snapshot;
 mod staff;
 mod stamps;
-mod tables;
+mod statements;
 mod tournaments;
-mod types;
-mod wallet_lists;
 mod webhooks;
 mod writable;
 mod writer;
@@ -48,12 +39,11 @@ use connection::Connection;
 pub(crate) use file::{JOURNAL, SUFFIXES, Schema, auxiliary_path, is_blank, read_only_error};
 pub(crate) use lock::has_writer;
 pub(crate) use read_only::has_foreign_wal;
-use rows::{EPOCH, idle_duration};
+use rows::{EPOCH, idle_duration, to_integer};
 use sqlx::query::QueryAs;
 use sqlx::sqlite::{SqliteArguments, SqliteRow};
 use sqlx::{FromRow, Sqlite, query_as};
 use tokio::sync::{Mutex, mpsc};
-use types::to_integer;
 
 use super::interface::{
     Commit, Epoch, ListedTable, LobbyFilter, OpenHand, Parts, PlayTotals, Position, RequestKey, Row, SealedDeck, Store,

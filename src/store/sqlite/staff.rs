@@ -7,10 +7,11 @@ use sqlx::{Sqlite, SqliteConnection, query, query_as};
 
 use super::connection::begin_write;
 use super::error::{to_store_error, write_failure_cause};
-use super::{SqliteStore, tables};
+use super::{SqliteStore, statements};
 use crate::engine::PlayerId;
-use crate::store::interface::staff::{PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore};
-use crate::store::interface::suspension::{SuspensionCheck, SuspensionVerdict};
+use crate::store::interface::staff::{
+    PendingSuspension, StaffQuery, StaffRecord, StaffRequest, StaffStore, SuspensionCheck, SuspensionVerdict,
+};
 use crate::store::interface::{Commit, Epoch, NewTransfer, StoreError};
 use crate::store::shared::staff::{self, SELECT_SUSPENSION_STATE};
 
@@ -66,7 +67,7 @@ impl SqliteStore {
                 if open_case.fetch_optional(&mut *transaction).await.map_err(to_store_error)?.is_none() {
                     return Err(StoreError::Conflict);
                 }
-                tables::write_transfer(&mut transaction, withdrawal, at).await?;
+                statements::write_transfer(&mut transaction, withdrawal, at).await?;
             }
 
             let StaffRequest { kind, subject, reason, caller, id, hash, case_id } = request;

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 use async_trait::async_trait;
-use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, query_scalar};
+use sqlx::{AssertSqlSafe, query, query_as};
 
 use super::SqliteStore;
 use super::connection::begin_write;
@@ -18,18 +18,6 @@ use crate::record::Micros;
 use crate::store::interface::StoreError;
 use crate::store::interface::stamps::{Instance, Reach, StampStore, Stamps};
 use crate::world::Stopwatch;
-
-/// A dealer's file always has a write-ahead log, and the copy that `backup` writes never has one.
-const IS_BACKUP: &str = "SELECT journal_mode <> 'wal' AND EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'wallets') \
-     FROM pragma_journal_mode";
-
-pub(super) async fn is_backup(conn: &mut SqliteConnection) -> Result<bool, sqlx::Error> {
-    query_scalar(IS_BACKUP).fetch_one(conn).await
-}
-
-pub(super) async fn stamp_as_copy(conn: &mut SqliteConnection) -> Result<(), sqlx::Error> {
-    query("INSERT INTO stamps (is_copy) VALUES (1)").execute(conn).await.map(drop)
-}
 
 /// The stamp of a file that has none.
 const UNSTAMPED: i64 = 0;

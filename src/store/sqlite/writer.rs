@@ -9,7 +9,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use super::connection::{Connection, begin_write};
 use super::error::{to_store_error, write_failure_cause};
-use super::{hands, staff, tables};
+use super::{staff, statements};
 use crate::record::Micros;
 use crate::store::interface::{Commit, StoreError};
 use crate::store::shared::batch::{CommitResult, PendingCommit, drain_queue, take_next_batch};
@@ -94,15 +94,15 @@ async fn write_in_savepoint(
     let write_result = match (suspension_check, commits) {
         (Err(error), _) => Err(error),
         (Ok(()), [Commit::Table(change)]) => {
-            tables::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())])
+            statements::write_table_change(&mut savepoint, change, at).await.map(|()| vec![Ok(())])
         }
         (Ok(()), [Commit::Transfer(transfer)]) => {
-            tables::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
+            statements::write_transfer(&mut savepoint, transfer, at).await.map(|()| vec![Ok(())])
         }
         (Ok(()), [Commit::InternalPayment(sides)]) => {
-            tables::write_internal_payment(&mut savepoint, sides, at).await.map(|()| vec![Ok(())])
+            statements::write_internal_payment(&mut savepoint, sides, at).await.map(|()| vec![Ok(())])
         }
-        (Ok(()), _) => hands::write_hand_commits(&mut savepoint, commits, at).await,
+        (Ok(()), _) => statements::write_hand_commits(&mut savepoint, commits, at).await,
     };
 
     match write_result {

@@ -4,14 +4,12 @@
 //! for as long as the log has those leaves. Every entry is verified before it is returned: its leaf must be in the
 //! hashed tree. If its records do not match the leaf, the entry is returned as `Content::Unreadable`.
 
-mod check;
 mod records;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-pub(crate) use check::{Content, Fault};
-pub(crate) use records::read_leaf_contents;
+pub(crate) use records::{Content, Fault, read_leaf_contents};
 use tokio::sync::watch;
 
 use super::tiles::Tiles;

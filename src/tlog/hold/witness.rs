@@ -4,8 +4,7 @@ use crate::evidence::{Head, TreeHash};
 use crate::record::Micros;
 use crate::store::stamps::{Reach, StaffMark};
 use crate::store::{LogStore, StoreError, StoredLog};
-use crate::tlog::checks::{catch_up_to_known, load_and_verify_tree};
-use crate::tlog::signing::SigningState;
+use crate::tlog::turn::{SigningState, catch_up_to_known, load_and_verify_tree};
 use crate::tlog::{LogError, RecentTiles};
 
 /// The latest state of a database that a dealer has seen, and that no crash or synchronous failover can undo. It may be

@@ -1,16 +1,18 @@
-//! Decrypts the decks of a table, and compares them with the hands that were dealt from them.
+//! Reads the encrypted decks, and checks their envelopes, their seeds and the hands that were dealt from them.
 
-use super::envelopes::{check_envelope, deck_reader};
+use std::collections::BTreeMap;
+
+use sha2::{Digest, Sha256};
+
 use super::lost::LostDecks;
-use super::seeds::RecentSeeds;
-use crate::audit::context::{Findings, Inputs};
+use crate::audit::context::{Findings, Inputs, PAGE, Yielder};
 use crate::audit::data::{Finding, FindingLocation};
 use crate::engine::{DeckOrigin, Hand, RecordedDeck};
-use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys};
-use crate::ledger::TableId;
-use crate::record::HandRecord;
+use crate::fairness::{DeckSecret, HandRef, SaltedDeck, SealError, SealingKeys, Seed, sealed_with};
+use crate::ledger::{HandId, TableId};
+use crate::record::{HandRecord, Micros};
 use crate::replay::{KnownDeck, RuleViolation, check_hand_follows_rules, is_decided_by_engine};
-use crate::store::{AuditedHand, SealedDeck, StoreError};
+use crate::store::{AuditedHand, LogAudit, SealedDeck, StoreError, StoredDeck};
 
 /// The findings about decks are listed after those of this many hands.
 const HANDS_PER_BATCH: u32 = 100;
@@ -183,5 +185,159 @@ fn check_bond(
             Err("it comes from a seed, but the first record calls it scripted")
         }
         _ => Ok(()),
+    }
+}
+
+// Reads the decks, and checks the envelope around each ciphertext. That is all that can be checked without its key.
+
+/// Returns the reader for decks if this audit reads them with their hands, and `None` otherwise. An audit does so
+/// if it has keys to decrypt them, or if it is incremental.
+pub fn deck_reader<'a>(inputs: &Inputs<'a>) -> Option<&'a dyn LogAudit> {
+    (inputs.scope.keys.is_some() || inputs.starting_baselines().is_some()).then(|| inputs.store.parts().log_audit)
+}
+
+/// Checks the envelopes of all decks after the hand `after`. Does nothing if decks are read with their hands.
+pub async fn check_all_deck_envelopes(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    mut after: Option<HandId>,
+) -> Result<(), StoreError> {
+    while deck_reader(inputs).is_none()
+        && let Some(page) = read_next_decks(inputs, findings, &mut after).await?
+    {
+        for stored in page {
+            if let Err(what) = check_envelope(&stored.deck) {
+                findings
+                    .add(Finding::Deck { at: FindingLocation::hand(stored.table, stored.number, stored.hand), what });
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Reads the next page of decks, in the order in which they were dealt, and advances `after` to the end of the
+/// page.
+async fn read_next_decks(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    after: &mut Option<HandId>,
+) -> Result<Option<Vec<StoredDeck>>, StoreError> {
+    let page = inputs.store.decks(*after, 4 * PAGE).await;
+    // If a monthly partition is missing, reading past the last deck fails. Ignore that error, because the missing
+    // partition has already been reported.
+    if let Err(StoreError::MissingMonth(_)) = page {
+        return Ok(None);
+    }
+    let page = findings.report_if_corrupt(&FindingLocation::default(), page)?.unwrap_or_default();
+    *after = page.last().map(|last| last.hand);
+    Ok(after.map(|_| page))
+}
+
+/// Checks that the encrypted deck's envelope is well formed, and has the same key ID as the deck's row.
+pub fn check_envelope(deck: &SealedDeck) -> Result<(), String> {
+    match sealed_with(&deck.sealed) {
+        Ok(key) if key.0 == *deck.key_id => Ok(()),
+        Ok(key) => Err(format!("it is encrypted with key {key}, not with the key in its row")),
+        Err(error) => Err(error.to_string()),
+    }
+}
+
+// Detects hands that were dealt from the same seed. Anyone who saw the first hand would know cards of the second.
+
+/// The minimum number of earlier seeds that each seed is compared with. Up to twice as many are kept in memory, which
+/// takes about 50 MB.
+pub const SEED_WINDOW: usize = 500_000;
+
+/// How many days an incremental audit looks back from its first new hand when it checks for reused seeds.
+pub(crate) const SEED_DAYS: i64 = 7;
+
+/// The most recent seeds, each with the last hand that used it. Only hashes are stored, because a seed reveals all
+/// cards.
+#[derive(Default)]
+pub struct RecentSeeds {
+    newer: BTreeMap<u128, HandId>,
+    older: BTreeMap<u128, HandId>,
+}
+
+impl RecentSeeds {
+    /// Adds a seed, and returns the previous hand that used it, if that hand is still remembered.
+    fn insert(&mut self, seed: &Seed, hand: HandId, window: usize) -> Option<HandId> {
+        if self.newer.len() >= window {
+            self.older = std::mem::take(&mut self.newer);
+        }
+        let hash = Sha256::digest(seed.bytes());
+        let key = u128::from_be_bytes(std::array::from_fn(|at| hash[at]));
+        self.newer.insert(key, hand).or_else(|| self.older.get(&key).copied())
+    }
+
+    /// Reports a finding if a finished hand reuses an earlier seed. Ignores a deck that cannot be decrypted, which
+    /// other checks report.
+    fn check_seed_reuse(
+        &mut self,
+        inputs: &Inputs<'_>,
+        findings: &mut Findings,
+        at: &FindingLocation,
+        deck: &SealedDeck,
+    ) {
+        if let (Some(keys), Some((hand, number))) = (&inputs.scope.keys, at.hand)
+            && let Ok(DeckSecret::Seed(seed)) = keys.open(hand.0, number, &deck.sealed)
+            && let Some(earlier) = self.insert(&seed, hand, SEED_WINDOW)
+        {
+            findings
+                .add(Finding::Replay { at: at.clone(), what: format!("its deck has the same seed as hand {earlier}") });
+        }
+    }
+}
+
+/// Checks the hands of all tables for reused seeds, in the order in which they were dealt. `first_hand` is the
+/// lowest ID among the finished hands that this audit has replayed.
+pub async fn check_all_seeds(
+    inputs: &Inputs<'_>,
+    findings: &mut Findings,
+    first_hand: Option<HandId>,
+) -> Result<(), StoreError> {
+    let mut after = None;
+    if inputs.starting_baselines().is_some() {
+        let Some(first) = first_hand else { return Ok(()) };
+        after = Some(HandId::first_at(Micros(first.began_at().0.saturating_sub(SEED_DAYS * 86_400_000_000))));
+    }
+
+    let mut seeds = RecentSeeds::default();
+    let mut yielder = Yielder::default();
+    while let Some(page) = read_next_decks(inputs, findings, &mut after).await? {
+        // Skip open hands, because a finding would reveal their hidden cards.
+        for stored in page.iter().filter(|stored| !stored.in_use) {
+            let at = FindingLocation::hand(stored.table, stored.number, stored.hand);
+            seeds.check_seed_reuse(inputs, findings, &at, &stored.deck);
+            yielder.yield_periodically().await;
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seed_reused_within_the_window_is_detected() {
+        const WINDOW: u8 = 4;
+        let insert = |seeds: &mut RecentSeeds, seed, hand| {
+            seeds.insert(&Seed::new([seed; 32]), HandId([hand; 16]), WINDOW.into())
+        };
+
+        for count in WINDOW..5 * WINDOW {
+            for earlier in count - WINDOW..count {
+                let mut seeds = RecentSeeds::default();
+                for number in 0..count {
+                    assert_eq!(insert(&mut seeds, number, number), None);
+                    assert!(seeds.newer.len() + seeds.older.len() <= usize::from(2 * WINDOW));
+                }
+
+                let first_use = insert(&mut seeds, earlier, count);
+
+                assert_eq!(first_use, Some(HandId([earlier; 16])));
+            }
+        }
     }
 }

@@ -5,8 +5,7 @@
 //! stream's records. Each pass computes a fingerprint of the leaves it read. If the fingerprints are equal, both
 //! passes saw the same leaves. This needs no memory per hand, and detects a database index that hides a leaf.
 
-pub mod orphans;
-pub mod sequence;
+pub mod leaves;
 pub mod series;
 pub mod signature;
 pub mod stored_checkpoint;

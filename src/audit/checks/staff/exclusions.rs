@@ -4,17 +4,15 @@
 //! dealer can commit a record after the suspension has ended, and a clock that is set back can put the two in the wrong
 //! order. Such a record is therefore a finding only if neither can explain it, and otherwise a warning.
 
-use super::cases::{Cases, Suspension};
-use super::records::{StaffHistory, read_staff_records};
-use crate::audit::checks::times::clock_steps::ClockStep;
+use super::records::{Cases, StaffHistory, Suspension, read_staff_records};
+use crate::audit::checks::times::ClockStep;
 use crate::audit::context::{CLOCK_GAP, Findings, Inputs};
 use crate::audit::data::{Finding, FindingLocation, WarningKind};
 use crate::engine::{Currency, Opening, PlayerId, TableEvent, TableState};
 use crate::history::rfc3339;
 use crate::ledger::TransferKind;
 use crate::record::{Micros, Seq, TableRecord, WalletRecord};
-use crate::store::staff::{StaffKind, StaffQuery};
-use crate::store::suspension::{SuspensionCheck, SuspensionVerdict};
+use crate::store::staff::{StaffKind, StaffQuery, SuspensionCheck, SuspensionVerdict};
 use crate::store::{StoreError, StoredTransfer, TransferQuery, TransferScope};
 
 /// The longest stall or clock step, in microseconds, that is assumed to be possible although no record shows it.

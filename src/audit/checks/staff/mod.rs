@@ -1,6 +1,5 @@
 //! Checks the staff records, and that play obeyed them.
 
-mod cases;
 pub mod exclusions;
 pub mod records;
 pub mod seizures;

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::audit::checks::decks::envelopes::deck_reader;
+use crate::audit::checks::decks::contents::deck_reader;
 use crate::audit::context::{Findings, Inputs, Rows};
 use crate::audit::data::FindingLocation;
 use crate::audit::replay::inbox::{Arrival, Inbox};

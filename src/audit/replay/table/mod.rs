@@ -1,36 +1,34 @@
 //! Checks a table: replays its records, hands and transfers in order, and compares the result with the table's row.
 
-mod baseline;
-mod damage;
 mod hand;
 mod hand_reader;
-mod hand_records;
-mod record;
-mod row;
 mod state;
 
 use std::sync::Arc;
 
+use hand::{check_hand, checked_add_or_zero};
+use hand_reader::{HandReader, ReadHand};
+use state::{TableReaders, TableReplay, resume_from_baseline};
+
 use super::inbox::Inbox;
 use super::job::ReplayJob;
-use crate::audit::checks::columns::hands::HandColumnsCheck;
+use crate::audit::checks::chips::compare_players_and_chips;
+use crate::audit::checks::columns::{HandColumnsCheck, compare_columns, read_columns};
 use crate::audit::checks::conduct::{check_suspect_timeouts, observe_newer_records};
-use crate::audit::checks::log::sequence::LeafSequence;
+use crate::audit::checks::log::leaves::LeafSequence;
 use crate::audit::checks::log::series::LeafSeries;
+use crate::audit::checks::pins::check_creation_time;
+use crate::audit::checks::transfers::{check_currency_and_transfer, check_transfer_request_matches};
 use crate::audit::context::{PAGE, Rows};
 use crate::audit::data::{Finding, FindingLocation};
+use crate::engine::{Hand, Table};
 use crate::evidence::{Leaf, Subject};
-use crate::ledger::TableId;
-use crate::record::{Hash, Seq, TableRecord};
+use crate::ledger::{HandId, TableId, Transfer};
+use crate::record::{ChainedRecord, Hash, Micros, Seq, Stream, TableRecord, Tip};
+use crate::replay::PlayedTable;
 use crate::reports::count;
 use crate::store::reports::Batch;
 use crate::store::{StoreError, StoredRecord, StoredTable, StoredTransfer, TransferQuery, TransferScope};
-use baseline::resume_from_baseline;
-use hand::check_hand;
-use hand_reader::{HandReader, ReadHand};
-use record::replay_record;
-use row::{check_records_newer_than_row, compare_with_row};
-use state::{TableReaders, TableReplay};
 
 /// How many records, transfers and leaves a replay in a sweep reads at once. Thousands of such replays share the
 /// memory.
@@ -219,4 +217,157 @@ fn add_table_to_totals(job: &mut ReplayJob<'_>, row: Option<&StoredTable>) {
         let currency = record.map_or_default(|record| record.state.settings.currency);
         job.findings.add_chips(currency.as_str(), row.bank.into());
     }
+}
+
+/// Replays the table's next record, and compares it with its transfer. Returns the decoded record if it could be
+/// replayed.
+fn replay_record(
+    job: &mut ReplayJob<'_>,
+    replay: &mut TableReplay<'_>,
+    stored: &StoredRecord,
+    transfers: &[StoredTransfer],
+) -> Option<TableRecord> {
+    let moved: Vec<Transfer> = transfers.iter().map(|row| row.transfer.clone()).collect();
+    job.count_record();
+    let chained = &stored.record;
+    let at = FindingLocation::table(replay.id);
+    let replayed = match replay.table.clone() {
+        None => PlayedTable::begin(replay.id, chained),
+        Some(mut table) => table.take(chained).map(|record| (table, record)),
+    };
+
+    let applied = match replayed {
+        Ok((table, record)) => {
+            let at = at.record(chained.seq);
+            job.notes.times.compare_origin(job.inputs, job.findings, &at, &record.origin, stored);
+
+            let currency = replay.currency.get_or_insert_with(|| record.state.settings.currency.clone());
+            let due_transfer =
+                check_currency_and_transfer(job.findings, &at, replay.id, currency, chained.seq, &record, &moved);
+
+            let times = [record.origin.at, stored.stored_at];
+            job.notes.times.check_order(job.findings, &at, &mut replay.timelines, times, |order, time| {
+                order.check_table_time(table.table.hand(), &record, time)
+            });
+
+            let table_before = replay.table.replace(table).map(|played| played.table);
+            let own_transfer = transfers.iter().find(|row| Some(&row.transfer) == due_transfer.as_ref());
+            job.notes.exclusions.note_table_record(job.shared.staff, &at, &record, stored.stored_at, own_transfer);
+
+            let conduct_result = replay.since_deal.check_table_record(table_before.as_ref(), &record);
+            if let Err(what) = conduct_result.and_then(|()| check_transfer_request_matches(&record, own_transfer)) {
+                job.findings.add(Finding::Replay { at, what });
+            }
+            Some(record)
+        }
+        Err(invalid) => {
+            let previous_tip = replay.table.as_ref().map_or(Tip::default(), |table| table.tip);
+            job.findings.report_invalid_record(&at, &Stream::Table(replay.id), previous_tip, chained, invalid);
+            replay.table = rebuild_table_after_bad_record(replay.id, replay.table.take(), chained, &moved);
+            None
+        }
+    };
+
+    if let Some(played) = &replay.table {
+        replay.since_deal.observe_table(played.table.state());
+    }
+    applied
+}
+
+/// Checks that any records, transfers and hands that `row` does not cover were stored after `row` was read. To do
+/// so, reads the table's row again.
+async fn check_records_newer_than_row(
+    job: &mut ReplayJob<'_>,
+    replay: &mut TableReplay<'_>,
+    row: &StoredTable,
+    readers: &mut TableReaders<'_, '_>,
+) -> Result<(), StoreError> {
+    let at = FindingLocation::table(replay.id);
+    let highest_record = readers.records.highest_number(job.findings, &at).await?;
+    let highest_transfer = readers.transfers.highest_number(job.findings, &at).await?;
+    let highest_hand = readers.hands.pages.highest_number(job.findings, &at).await?;
+    let row_covers_all = highest_record.max(highest_transfer) <= row.record.seq.0 && highest_hand <= row.hands;
+    if row_covers_all && !replay.has_ended {
+        return Ok(());
+    }
+
+    let current = job.inputs.store.table(replay.id).await;
+    let Some(Some(current)) = job.findings.report_if_corrupt(&at, current)? else { return Ok(()) };
+
+    let seq = current.record.seq.0;
+    for (kind, highest, last) in
+        [("record", highest_record, seq), ("transfer", highest_transfer, seq), ("hand", highest_hand, current.hands)]
+    {
+        if highest > last {
+            let what = format!("there is a {kind} {highest}, but the last one should be {last}");
+            job.findings.add(Finding::Record { at: at.clone(), what });
+        }
+    }
+
+    // The old row shows a finished hand as open. If that hand had only just ended, the new row would differ.
+    if replay.has_ended && current.latest == row.latest {
+        replay.newer_results.clear();
+        job.findings.add(Finding::Record { at, what: "the latest hand is open, but it has an end".to_owned() });
+    }
+    Ok(())
+}
+
+/// Compares the replay with the table's row: the last record, the hands, the players and the balances.
+async fn compare_with_row(
+    job: &mut ReplayJob<'_>,
+    replay: &TableReplay<'_>,
+    row: &StoredTable,
+) -> Result<(), StoreError> {
+    let at = FindingLocation::table(replay.id);
+    let Some(PlayedTable { table, tip, .. }) = &replay.table else {
+        job.findings.add(Finding::Record { at, what: "it has no record that can be read".to_owned() });
+        return Ok(());
+    };
+
+    job.findings.compare_tip(&at, row.record.tip(), *tip);
+    job.findings.compare_stored_value(&at, "the number of hands", &row.hands, &replay.hands);
+    let describe = |hand: Option<HandId>| hand.map_or("nothing".to_owned(), |hand| hand.to_string());
+    let latest_in_row = row.latest.map(|latest| latest.id);
+    let latest_in_replay = replay.latest.map(|(id, _)| id);
+    job.findings.compare_stored_value(&at, "the latest hand", &describe(latest_in_row), &describe(latest_in_replay));
+    job.findings.compare_stored_value(&at, "the hash of the last hand that is over", &row.last_hand, &replay.last_hand);
+
+    compare_players_and_chips(job.findings, &at, row, table, &replay.newer_results);
+
+    let Some(currency) = &replay.currency else { return Ok(()) };
+    let columns = match job.prefetched.columns.take() {
+        None => read_columns(job.inputs, job.findings, replay.id).await?,
+        prefetched => prefetched,
+    };
+    let Some(columns) = columns else { return Ok(()) };
+    let times = &mut job.notes.times;
+    compare_columns(job.inputs, job.findings, times, (replay.id, &columns), currency, tip.seq, table.state());
+
+    if replay.baseline.record.number > 0 {
+        check_creation_time(job.inputs, job.findings, &mut job.notes.pins, replay.id, Micros(columns.created_at));
+    }
+    Ok(())
+}
+
+// Resumes a table's replay after a damaged record or hand. The damage has already been reported, so the stored state
+// is accepted as it is. This keeps the damage from hiding later problems.
+
+/// Rebuilds a table after an invalid record, from the state in that record and the chips that its transfers moved.
+/// Returns `None` if there is no state to continue from.
+fn rebuild_table_after_bad_record(
+    id: TableId,
+    before: Option<PlayedTable>,
+    sealed: &ChainedRecord,
+    moved: &[Transfer],
+) -> Option<PlayedTable> {
+    let before = before.map(|before| before.table);
+    let record = TableRecord::decode(&sealed.bytes).ok();
+    let state = record.map(|record| record.state).or_else(|| Some(before.as_ref()?.state().clone()))?;
+    let mut chips = before.as_ref().map_or_else(Default::default, |before| *before.chips());
+    for transfer in moved {
+        let from = transfer.kind.seat().map_or(&mut chips.rake, |seat| &mut chips.seats[seat]);
+        *from = checked_add_or_zero(*from, -transfer.gain());
+    }
+    let (hands, hand) = before.map_or((0, Hand::default()), |before| (before.next_number() - 1, before.hand().clone()));
+    Some(PlayedTable { id, table: Table::restore(state, chips, hands, hand), tip: sealed.tip() })
 }

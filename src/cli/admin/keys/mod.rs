@@ -1,8 +1,6 @@
 //! `razz-dealer keys`: manages the keys that encrypt decks in the database, and rotates the log's key.
 
-mod file;
-mod rotate_deck;
-mod rotate_log;
+mod rotate;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -69,9 +67,9 @@ pub enum Keys {
 #[derive(Clone, Debug, clap::Subcommand)]
 pub enum Rotate {
     /// Replace the key that encrypts decks, and re-encrypt the stored decks.
-    Deck(rotate_deck::RotateDeckArgs),
+    Deck(rotate::RotateDeckArgs),
     /// Replace the key that signs the log. The log keeps its name.
-    Log(rotate_log::RotateLogArgs),
+    Log(rotate::RotateLogArgs),
 }
 
 /// The options that select a database and its deck keys.
@@ -150,8 +148,8 @@ pub async fn run(keys: &Keys) -> anyhow::Result<u8> {
             let is_current = place.find_current_key(place.load_deck_keys().ok().flatten().as_ref()) == Some(id);
             place.with_store(Mode::Write, async |store| retire_key(store, id, is_current).await).await
         }
-        Keys::Rotate(Rotate::Deck(args)) => Box::pin(rotate_deck::run(args)).await,
-        Keys::Rotate(Rotate::Log(args)) => Box::pin(rotate_log::run(args)).await,
+        Keys::Rotate(Rotate::Deck(args)) => Box::pin(rotate::rotate_deck_key(args)).await,
+        Keys::Rotate(Rotate::Log(args)) => Box::pin(rotate::rotate_log_key(args)).await,
     }
 }
 

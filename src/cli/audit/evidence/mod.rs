@@ -1,9 +1,7 @@
 //! `razz-dealer evidence`: writes the evidence file of a hand, or a folder of them.
 
 mod folder;
-mod period;
-mod receipts;
-mod without_receipt;
+mod selection;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -18,7 +16,7 @@ use super::output::Output;
 use super::source::{HandSource, Location, SourceArgs, error_reason};
 use super::verify::read_receipts;
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::period::PeriodArgs;
+use crate::cli::args::times::PeriodArgs;
 use crate::cli::args::witness::{NO_DECK_KEYS, WitnessOptions};
 use crate::cli::args::{log_keys, parse_currency, parse_hand, parse_player, parse_table};
 use crate::cli::exit::{CLEAN, FINDING};
@@ -151,8 +149,8 @@ async fn run_for_folder(args: &EvidenceArgs) -> anyhow::Result<u8> {
         args.source.open_with_log_keys(args.opening.database_mode(Mode::Read), |url| args.log_keys(url)).await?;
     let write = async {
         let selection = match &receipts {
-            Some(receipts) => receipts::select_hands(args, &source, receipts).await?,
-            None => period::select_hands(args, &source, &period).await?,
+            Some(receipts) => selection::select_by_receipts(args, &source, receipts).await?,
+            None => selection::select_by_period(args, &source, &period).await?,
         };
         folder::write_folder(args, &mut source, &selection).await
     };

@@ -9,7 +9,7 @@ use jiff::tz::TimeZone;
 use crate::audit::ReplayedBooks;
 use crate::cli::args::currencies::SelectedCurrency;
 use crate::cli::args::times::{Period, Time, now_in};
-use crate::cli::args::{parse_currency, zone};
+use crate::cli::args::{parse_currency, times};
 use crate::cli::output::{advise, warn, warn_if_capped};
 use crate::client::RoomCurrencies;
 use crate::engine::Currency;
@@ -40,7 +40,7 @@ pub(super) struct BooksArgs {
     #[arg(long, value_name = "DAY", requires = "books", conflicts_with_all = ["from", "until"])]
     day: Option<Time>,
     /// With --books, the time zone for times and dates, such as Europe/Berlin. The default is this machine's.
-    #[arg(long, value_name = "ZONE", requires = "books", value_parser = zone::parse)]
+    #[arg(long, value_name = "ZONE", requires = "books", value_parser = times::parse)]
     time_zone: Option<TimeZone>,
     /// With --books, the currency. If omitted, it is the default one if the room uses that, or else the room's only
     /// cash currency.
@@ -76,7 +76,7 @@ impl BooksArgs {
             bail!("--books needs all records, but --state checks only the new ones: add --full");
         }
 
-        let now = now_in(self.time_zone.clone().unwrap_or_else(zone::system_zone))?;
+        let now = now_in(self.time_zone.clone().unwrap_or_else(times::system_zone))?;
         let period = match (self.day, self.until) {
             (Some(day), _) => Period::day_containing(day, &now)?,
             (None, Some(_)) => Period::between(self.from, self.until, &now)?,

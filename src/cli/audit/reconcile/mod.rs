@@ -3,10 +3,8 @@
 mod books;
 mod checkpoints;
 mod outcome;
-mod serious_warnings;
 mod service;
 mod state_file;
-mod unfinished;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -25,7 +23,7 @@ use self::state_file::StateFile;
 use crate::audit::state::{self, CompletedRun, HouseIdentity, ReportedWarnings, State};
 use crate::audit::{self, Extent, Pace, Progress, ReplayedBooks, Report, Scope};
 use crate::cli::args::access::AccessArgs;
-use crate::cli::args::deck_check::DeckCheckArgs;
+use crate::cli::args::deck_keys::DeckCheckArgs;
 use crate::cli::args::{VerifierKeys, database, parse_table};
 use crate::cli::progress::ProgressMeter;
 use crate::client::Address;
@@ -267,7 +265,7 @@ async fn check_database(
     };
     let result = Box::pin(check).await;
     if result.is_err() {
-        Box::pin(unfinished::add_schema_findings(&*store, &mut outcome)).await;
+        Box::pin(outcome::add_schema_findings(&*store, &mut outcome)).await;
     } else if outcome.needs_currencies(args) {
         outcome.room = Box::pin(books::read_currencies(&*store)).await.ok().map(|(room, _)| room);
     }
@@ -277,7 +275,7 @@ async fn check_database(
     outcome.print_findings(args.json);
     let has_lost_reports = match result {
         Ok(has_lost_reports) => has_lost_reports,
-        Err(error) => return unfinished::explain_failure(error, &outcome),
+        Err(error) => return outcome::explain_failure(error, &outcome),
     };
     let code = outcome.print_summary(args, external, scope.keys.is_some());
 

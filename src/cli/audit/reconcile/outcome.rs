@@ -1,26 +1,28 @@
-//! Prints the result of a check. The result uses the API's message types, so that checking a database and checking
-//! through a service produce the same output.
+//! Prints the result of a check, and chooses its exit code. The result uses the API's message types, so that checking a
+//! database and checking through a service produce the same output.
 
 use std::collections::BTreeMap;
 
 use serde_json::json;
+use sha2::{Digest, Sha256};
 use tracing::Level;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::serious_warnings::{SeriousWarnings, warning_code_name};
 use crate::audit::state::{
     Acknowledged, EarlierRuns, MAX_FINDINGS, ReportedWarnings, is_about_lost_decks, is_about_unchecked_decks,
 };
 use crate::audit::{Extent, Report, SEED_DAYS, is_about_schema};
 use crate::cli::exit::{CLEAN, FINDING};
-use crate::cli::output::{warn, warn_if_capped};
+use crate::cli::output::{format_error_chain, warn, warn_if_capped};
 use crate::client::RoomCurrencies;
 use crate::grpc::audit_coverage::{AuditInputs, applicable_lines, describe_completed_checks, pluralise};
 use crate::history::rfc3339;
+use crate::pb::{WarningCode, WarningCount};
+use crate::store::Store;
 use crate::telemetry::mark_for_stdout;
 use crate::text::{escape_for_terminal, escape_json};
-use crate::{grpc, pb};
+use crate::{audit, grpc, pb};
 
 const OLDER_FILE: &str = "the state file is from an older version, and protects them only after its next full check";
 
@@ -364,4 +366,103 @@ impl CheckOutcome {
         }
         summary
     }
+}
+
+/// Exit code: there are no findings, but a warning needs a person.
+const SERIOUS_WARNING: u8 = 4;
+
+/// The warnings about a record that may have harmed a player. Records never change, and each full check repeats its
+/// warnings, so each is reported only once.
+const ABOUT_RECORDS: [WarningCode; 5] = [
+    WarningCode::PlayInSuspension,
+    WarningCode::WithdrawalInSuspension,
+    WarningCode::DealInStop,
+    WarningCode::StaffRecordMisdated,
+    WarningCode::EarlyTimeout,
+];
+
+/// The warnings about a part that was not checked. They are reported until their cause is fixed.
+const ABOUT_GAPS: [WarningCode; 5] = [
+    WarningCode::ReportsNotChecked,
+    WarningCode::StaffRecordsNotChecked,
+    WarningCode::SchemaNotChecked,
+    WarningCode::TournamentClocksNotChecked,
+    WarningCode::CheckpointKeyUnknown,
+];
+
+/// The warnings of one run that need a person, and have not been reported yet.
+#[derive(Default)]
+pub(super) struct SeriousWarnings {
+    about_records: Vec<String>,
+    /// The names of the codes. These come from the counts, because the list of warnings is capped.
+    gaps: Vec<String>,
+}
+
+impl SeriousWarnings {
+    /// Selects from the listed warnings, each with its code, and from the counts of all warnings.
+    pub fn select<'a>(
+        listed: impl Iterator<Item = (&'a i32, &'a String)>,
+        counts: &[WarningCount],
+        reported: &ReportedWarnings,
+    ) -> SeriousWarnings {
+        let is_among = |codes: &[WarningCode], code: i32| codes.iter().any(|known| i32::from(*known) == code);
+        let new = listed.filter(|(code, text)| is_among(&ABOUT_RECORDS, **code) && !reported.contains(&hash(text)));
+        let gaps = counts.iter().filter(|entry| entry.count > 0 && is_among(&ABOUT_GAPS, entry.code));
+
+        SeriousWarnings {
+            about_records: new.map(|(_, text)| text.clone()).collect(),
+            gaps: gaps.map(|entry| warning_code_name(entry.code)).collect(),
+        }
+    }
+
+    pub fn mark_reported(&self, reported: &mut ReportedWarnings) {
+        reported.extend(self.about_records.iter().map(|text| hash(text)));
+    }
+
+    /// Prints the warnings, and returns the exit code of a run that would otherwise end with `code`.
+    pub fn report(&self, code: u8) -> u8 {
+        for line in self.about_records.iter().chain(&self.gaps) {
+            warn(&format!("investigate this warning: {line}"));
+        }
+
+        let has_any = !self.about_records.is_empty() || !self.gaps.is_empty();
+        if has_any && code == CLEAN { SERIOUS_WARNING } else { code }
+    }
+}
+
+fn hash(text: &str) -> String {
+    hex::encode(&Sha256::digest(text)[..16])
+}
+
+/// Returns the name of a warning's code in JSON. A newer service can send a code that this program does not know.
+fn warning_code_name(code: i32) -> String {
+    let name = WarningCode::try_from(code).map_or("UNKNOWN", |code| code.as_str_name());
+    name.trim_start_matches("WARNING_CODE_").to_lowercase()
+}
+
+// Ends a check that an altered schema has stopped.
+//
+// A dropped column or a duplicated row makes a query fail, and the error looks like an outage or a wrong setup. The
+// command must exit with findings instead, so that a scheduled job does not merely retry.
+
+/// Adds the findings about the schema to a check that failed before its audit began.
+pub(super) async fn add_schema_findings(store: &dyn Store, outcome: &mut CheckOutcome) {
+    if outcome.findings.is_empty() && outcome.earlier.is_none() {
+        outcome.findings = CheckOutcome::from_report(&audit::check_only_schema(store).await).findings;
+    }
+}
+
+/// Returns the exit code for findings if the audit did not finish and the schema has any. Otherwise returns `error`.
+pub(super) fn explain_failure(error: anyhow::Error, outcome: &CheckOutcome) -> anyhow::Result<u8> {
+    // `earlier` is set once an audit has finished. A later error is about the options or the state file.
+    let has_finished = outcome.earlier.is_some();
+    if has_finished || !outcome.findings.iter().any(|finding| audit::is_about_schema(&finding.text)) {
+        return Err(error);
+    }
+    warn(&format!(
+        "the check could not finish, and the schema has findings. Repair the schema, and run the check again. The \
+         error was: {}",
+        format_error_chain(&error)
+    ));
+    Ok(FINDING)
 }

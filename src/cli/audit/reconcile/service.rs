@@ -4,8 +4,7 @@ use anyhow::Context;
 
 use super::ReconcileArgs;
 use super::checkpoints::Checkpoints;
-use super::outcome::CheckOutcome;
-use super::unfinished::explain_failure;
+use super::outcome::{CheckOutcome, explain_failure};
 use crate::audit::state::ReportedWarnings;
 use crate::cli::progress::ProgressMeter;
 use crate::client::{self, Address, Call, Client, RoomCurrencies};

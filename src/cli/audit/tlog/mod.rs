@@ -1,10 +1,7 @@
 //! `razz-dealer tlog`: creates keys for the signed log, starts the log, and fetches and watches its checkpoints.
 
-mod backlog;
 mod checkpoint;
 mod folder;
-mod metrics_file;
-mod service;
 mod start;
 mod verifier_key;
 mod watch;

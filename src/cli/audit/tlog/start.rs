@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use anyhow::Context;
 
-use crate::cli::args::database_guard;
-use crate::cli::args::log_history::LogHistory;
-use crate::cli::args::log_keys::{self, DefaultKeyFiles};
+use crate::cli::args::database;
+use crate::cli::args::log_keys::{self, DefaultKeyFiles, LogHistory};
 use crate::cli::args::witness::{NO_DECK_KEYS, WitnessOptions};
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{format_error_chain, warn};
@@ -56,8 +55,8 @@ pub(super) async fn run(args: &StartArgs) -> anyhow::Result<u8> {
     let is_new = matches!(&url, DatabaseUrl::Sqlite(path) if !path.exists());
     // This command does not know the deck keys, so assume that some are configured.
     let has_configured_keys = true;
-    database_guard::check_database_not_lost(&url, has_configured_keys)?;
-    let (store, _) = database_guard::open(&url, &args.postgres).await?;
+    database::check_database_not_lost(&url, has_configured_keys)?;
+    let (store, _) = database::open_unless_lost(&url, &args.postgres).await?;
     if is_new {
         warn(&format!("warning: {url} did not exist, so an empty database was created"));
     }
@@ -101,7 +100,7 @@ async fn start_if_allowed(
     let witness = WitnessOptions { url, keys: &NO_DECK_KEYS, log_keys: &args.keys, witness: &args.witness };
     let hold = witness.build_guard(store).inspect().await?;
 
-    if args.if_unused && (hold.is_some() || !database_guard::is_unused(&**store).await?) {
+    if args.if_unused && (hold.is_some() || !database::is_unused(&**store).await?) {
         if !history.is_signed_by(roots) {
             warn(&format!(
                 "database {url} is already in use, so its log was not signed. Check it with `razz-dealer reconcile`, \

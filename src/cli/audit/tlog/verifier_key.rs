@@ -6,8 +6,8 @@ use anyhow::{Context, ensure};
 use clap::builder::{PathBufValueParser, TypedValueParser};
 
 use crate::cli::args::database::{self, Mode};
-use crate::cli::args::log_history::LogHistory;
 use crate::cli::args::log_keys;
+use crate::cli::args::log_keys::LogHistory;
 use crate::cli::exit::CLEAN;
 use crate::cli::output::warn;
 use crate::config::{DatabaseUrl, LogKeysConfig, PostgresConfig, parse_key_path};

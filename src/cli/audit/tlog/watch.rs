@@ -1,16 +1,16 @@
 //! `razz-dealer tlog watch`: the external log watcher. [`verify_checkpoint_response`] evaluates each response, and this
 //! module does the polling and the file I/O.
 
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use tokio::time::sleep;
 
-use super::backlog::Backlog;
-use super::folder::WatcherFolder;
-use super::metrics_file::MetricsFile;
-use super::service::{CheckpointClient, CheckpointReply, ServiceArgs};
+use super::checkpoint::{CheckpointClient, CheckpointReply, ServiceArgs};
+use super::folder::{Backlog, WatcherFolder};
 use crate::cli::args::{VerifierKeys, error_hints};
 use crate::cli::audit::checkpoint_files::{SavedCheckpoint, describe_file};
 use crate::cli::exit::{CLEAN, FINDING, UNAVAILABLE};
@@ -421,5 +421,45 @@ impl<'a> Watcher<'a> {
             Ok(folder) => warn(&format!("the proof is in {}. Keep it, and ask the house to explain", folder.display())),
             Err(error) => warn(&format!("the proof cannot be saved: {}", format_error_chain(&error))),
         }
+    }
+}
+
+/// Its modification time is that of the last completed check.
+pub(super) struct MetricsFile {
+    path: PathBuf,
+    /// The number of alarms that is known to be on disk.
+    synced_alarms: Option<usize>,
+}
+
+impl MetricsFile {
+    pub fn new(path: &Path) -> MetricsFile {
+        MetricsFile { path: path.to_owned(), synced_alarms: None }
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    pub fn write(&mut self, alarms: usize, incomparable_files: usize) -> io::Result<()> {
+        let text = format!(
+            "# HELP razz_log_watcher_incomparable_files The files whose checkpoints cannot be compared with the log.\n\
+             # TYPE razz_log_watcher_incomparable_files gauge\n\
+             razz_log_watcher_incomparable_files {incomparable_files}\n\
+             # HELP razz_log_watcher_alarms The alarms in the log watcher's folder.\n\
+             # TYPE razz_log_watcher_alarms gauge\n\
+             razz_log_watcher_alarms {alarms}\n"
+        );
+
+        // The folder is usually root's, so the file cannot be replaced. It is not emptied first, because a scrape could
+        // then miss the metric.
+        let mut file = File::options().write(true).create(true).truncate(false).open(&self.path)?;
+        file.write_all(text.as_bytes())?;
+        file.set_len(text.len() as u64)?;
+
+        if self.synced_alarms != Some(alarms) {
+            os::sync_file(&file)?;
+            self.synced_alarms = Some(alarms);
+        }
+        Ok(())
     }
 }

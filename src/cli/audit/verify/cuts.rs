@@ -1,16 +1,18 @@
 //! Explains to a player what their cuts prove, both for a single hand and across all their hands.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::io::Write;
+use std::path::{Path, PathBuf};
 
-use anyhow::anyhow;
+use anyhow::{Context, anyhow};
+use uuid::Uuid;
 
 use super::truncate_error;
 use crate::cli::output::warn;
-use crate::evidence::CheckedHand;
 use crate::evidence::receipts::{CutGrade, DowngradeReason, MAX_KIB, Receipts, TableHandNumber, UncutReason};
+use crate::evidence::{CheckedHand, MAX_FILE_KIB};
 use crate::ledger::TableId;
-use crate::os::input;
+use crate::os::{files, input};
 use crate::text::{encoding, escape_for_terminal};
 
 /// The maximum number of hands that `format_hand_list` lists. Any further hands are only counted.
@@ -211,4 +213,42 @@ pub(in crate::cli) fn format_hand_list(sorted: impl Iterator<Item = TableHandNum
         parts.push(format!("and {more} more"));
     }
     if known.is_empty() { String::new() } else { format!(": {}", parts.join("; ")) }
+}
+
+// The list of a player's hands that have no receipt. `evidence --receipts` writes the list to its output folder, and
+// `verify` reads it.
+
+pub(in crate::cli) const FILE_NAME: &str = "hands-without-receipts.txt";
+
+/// Replaces the list in `folder`, or removes the file if `hands` is empty.
+pub(in crate::cli) fn write(folder: &Path, hands: &BTreeSet<TableHandNumber>) -> anyhow::Result<()> {
+    let path = folder.join(FILE_NAME);
+    let lines: Vec<String> = hands.iter().map(|(table, number)| format!("hand {number} of table {table}\n")).collect();
+    let written = match (hands.is_empty(), path.exists()) {
+        (false, _) => files::replace_privately(&path, &|file| file.write_all(lines.concat().as_bytes())),
+        (true, true) => std::fs::remove_file(&path).and_then(|()| files::sync_parent_folder(&path)),
+        (true, false) => Ok(()),
+    };
+    written.with_context(|| path.display().to_string())
+}
+
+pub(super) fn read(path: &Path) -> anyhow::Result<Vec<TableHandNumber>> {
+    let text = encoding::decode(&input::read_file_with_limit(path, MAX_FILE_KIB)?).strict()?;
+    let lines = (1_u64..).zip(text.split('\n').map(|line| line.trim_matches([' ', '\t', '\r', '\u{feff}'])));
+    lines
+        .filter(|(_, line)| !line.is_empty())
+        .map(|(index, line)| {
+            parse_line(line).with_context(|| format!("line {index}: expected \"hand NUMBER of table TABLE_ID\""))
+        })
+        .collect()
+}
+
+fn parse_line(line: &str) -> Option<TableHandNumber> {
+    let (number, table) = line.strip_prefix("hand ")?.split_once(" of table ")?;
+    let id = Uuid::try_parse(table).ok().filter(|id| id.to_string() == table)?;
+    let is_number = number.len() <= 10 && number.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_number {
+        return None;
+    }
+    Some((TableId(id.into_bytes()), number.parse().ok()?))
 }

@@ -3,8 +3,9 @@
 use jiff::Timestamp;
 use uuid::Uuid;
 
-use super::{actions, cuts};
+use super::cuts;
 use crate::cli::audit::pots::Pots;
+use crate::dealer::Attribution;
 use crate::engine::{
     Card, Chips, DealtIn, DeckOrigin, Event, Hand, HouseRules, Low, Outcome, Player, Seat, SeatSet, ShowdownStatus,
     low_in_words,
@@ -12,8 +13,10 @@ use crate::engine::{
 use crate::evidence::receipts::{CutGrade, Receipts};
 use crate::evidence::{CheckedHand, LogPosition, Proof, ProofFile, SealedCards, TrustedInputs, UNCUT_CAVEAT};
 use crate::fairness::OpenedFrom;
-use crate::history::PlayerLabel;
+use crate::grpc::actor_to_proto;
+use crate::history::{GameEventKind, KnownCards, PlayerLabel, hand_game_events, rfc3339};
 use crate::ledger::results;
+use crate::lists::records::describe_actor;
 use crate::text::escape_for_terminal;
 
 /// Returns the report for a hand that has passed all checks, line by line.
@@ -43,8 +46,8 @@ pub(super) fn describe_hand(checked: &CheckedHand, trusted: TrustedInputs<'_>, l
         trusted.root.is_some() || receipts.for_hand(checked.id).iter().any(|receipt| receipt.opening().is_some());
     let mut unprovable = unprovable_claims(checked, has_root, receipts.grade_cut(checked));
     if lists_actions {
-        lines.extend(actions::describe_actions(checked));
-        unprovable.push(actions::UNPROVED.to_owned());
+        lines.extend(describe_actions(checked));
+        unprovable.push(UNPROVED.to_owned());
     }
 
     lines.push("Not proved:".to_owned());
@@ -343,4 +346,38 @@ pub(super) fn unchecked_seat_warning(file: &ProofFile) -> Option<String> {
         Proof::Deck(_) => return None,
     };
     Some(format!("{what} The evidence of the hand does."))
+}
+
+const UNPROVED: &str =
+    "That these callers sent the requests. The house has signed their names, but the callers sign nothing.";
+
+fn describe_actions(checked: &CheckedHand) -> Vec<String> {
+    let mut lines = vec!["The signed actions:".to_owned()];
+    let mut hand = Hand::default();
+
+    for record in &checked.records {
+        // A request causes only the first action of its record. Later ones, such as a muck, follow from the rules.
+        // A cut is not an action, so nothing that follows it in its record belongs to the player who cut.
+        let is_cut = matches!(record.events.first(), Some(Event::CutMade { .. }));
+        let mut requester = (!is_cut).then(|| Attribution::Direct(record.origin.clone()));
+
+        // The hand has been verified, so its events apply.
+        for event in hand_game_events(&mut hand, record.origin.at, &record.events).unwrap_or_default() {
+            let deed = event.deed(&KnownCards::default());
+            let line = match event.what {
+                GameEventKind::StreetDealt(_) => format!("  {deed}"),
+                GameEventKind::HandStarted(..)
+                | GameEventKind::Acted { .. }
+                | GameEventKind::HandSettled(_)
+                | GameEventKind::HandVoided(_) => {
+                    let who = event.about.map_or_default(|(seat, player)| format!("Seat {seat} ({player}) "));
+                    let by = describe_actor(&actor_to_proto(&requester.take().unwrap_or(Attribution::Dealer)));
+                    format!("    {}  {who}{deed}  [by {by}]", rfc3339(event.at))
+                }
+                _ => continue,
+            };
+            lines.push(escape_for_terminal(&line).into_owned());
+        }
+    }
+    lines
 }

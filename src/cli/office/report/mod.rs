@@ -1,11 +1,7 @@
 //! `razz-dealer report`: one subcommand for each `ReportService` method.
 
-mod balances;
 mod books;
-mod current_books;
-mod finality;
 mod players;
-mod quick_losses;
 mod rake;
 mod scope;
 mod suspicious;
@@ -89,7 +85,7 @@ database is behind.")]
     /// Show a player's opening chips, payments, result and closing chips.
     Statement(books::StatementArgs),
     /// List every player's chips at a past time. With the prize pool, they are what the books owe the players.
-    Balances(balances::BalancesArgs),
+    Balances(books::BalancesArgs),
     /// Discard the stored reports, so that the service rebuilds them from the signed log.
     #[command(after_help = "\
 Requires the role operator. Records and balances are not changed, and play continues.
@@ -106,11 +102,11 @@ pub(in crate::cli) async fn run(report: &Report) -> anyhow::Result<u8> {
         Report::Results(args) => players::report_results(args).await,
         Report::Sessions(args) => players::report_sessions(args).await,
         Report::Pair(args) => players::report_pair(args).await,
-        Report::Suspicious(args) => suspicious::run(args).await,
-        Report::QuickLosses(args) => quick_losses::run(args).await,
+        Report::Suspicious(args) => suspicious::print_pairs(args).await,
+        Report::QuickLosses(args) => suspicious::print_quick_losses(args).await,
         Report::Books(args) => books::report_books(args).await,
         Report::Statement(args) => books::report_statement(args).await,
-        Report::Balances(args) => balances::report_balances(args).await,
+        Report::Balances(args) => books::report_balances(args).await,
         Report::Rebuild(service) => rebuild(service).await,
     }
 }

@@ -1,7 +1,7 @@
 //! `razz-dealer report rake`.
 
 use super::scope::{ScopeArgs, report_layout};
-use crate::cli::args::zone;
+use crate::cli::args::times;
 use crate::lists::reports;
 use crate::pb;
 
@@ -38,7 +38,7 @@ pub(super) async fn report_rake(RakeArgs { by, scope }: &RakeArgs) -> anyhow::Re
         end_time,
         group_by: grouping.into(),
         currency: selected.name.clone(),
-        time_zone: zone::name(&period.zone).to_owned(),
+        time_zone: times::name(&period.zone).to_owned(),
         ..Default::default()
     };
     let (report, pages) = service.list(request, scope.list.limit()).await?;

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use crate::cli::args::currencies::SelectedCurrency;
-use crate::cli::args::period::PeriodArgs;
-use crate::cli::args::times::Period;
+use crate::cli::args::times::{Period, PeriodArgs};
 use crate::cli::office::options::{CurrencyArgs, ListArgs};
 use crate::cli::office::printer::ListLayout;
 use crate::cli::office::service::{Service, ServiceArgs};

@@ -7,8 +7,7 @@ use std::sync::Arc;
 use anyhow::{bail, ensure};
 use tokio::net::TcpListener;
 
-use crate::cli::args::listen::bind_listener;
-use crate::cli::args::zone;
+use crate::cli::args::{bind_listener, times};
 use crate::cli::console_server;
 use crate::client::{Client, Pool};
 use crate::console::{Access, Console};
@@ -44,7 +43,7 @@ pub(super) async fn run(listen: Option<SocketAddr>, seed: Option<u64>) -> anyhow
         roles: grpc::ROLES,
         access: Access::Demo { player: VISITOR.to_owned() },
         verifier_keys: Arc::new(dealer.log().verifiers().cloned().collect::<Vec<_>>().into()),
-        time_zone: zone::system_zone(),
+        time_zone: times::system_zone(),
         world,
     };
 

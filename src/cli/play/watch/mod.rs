@@ -2,15 +2,14 @@
 
 mod descriptions;
 pub mod draw;
-mod level;
-mod screen;
-mod seats;
-pub mod text;
+pub mod screen;
 
 use std::io::{ErrorKind, Write};
 use std::time::Duration;
 
 use anyhow::Context;
+use draw::{Scene, draw};
+use screen::{Line, Screen, Style};
 use tokio::sync::mpsc::Receiver;
 
 use crate::cli::args::access::AccessArgs;
@@ -22,9 +21,6 @@ use crate::pb;
 use crate::record::Micros;
 use crate::text::escape_for_terminal;
 use crate::world::{Stopwatch, World};
-use draw::{Scene, draw};
-use screen::Screen;
-use text::{Line, Style};
 
 /// How often the screen is redrawn between updates, to keep the clock ticking.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
@@ -112,7 +108,7 @@ async fn draw_updates(mut updates: Updates, mut screen: Screen) -> anyhow::Resul
         let (width, height) = Screen::size();
         let lines = match &mut latest {
             Some((table, received)) => {
-                level::advance_level(table, Micros(world.now()));
+                descriptions::advance_level(table, Micros(world.now()));
                 draw(&Scene { table, age: received.elapsed(), events: &events, trouble: &trouble }, width, height)
             }
             None if trouble.is_empty() => vec![Line::new(Style::Faint, "Waiting for the table.")],

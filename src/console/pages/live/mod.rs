@@ -1,27 +1,29 @@
 //! Streams live table updates to the browser as server-sent events.
 
-pub mod players_page;
-mod runout;
 pub mod shared;
 mod watcher;
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::stream::{BoxStream, unfold};
 use futures_util::{StreamExt, TryStreamExt};
+use hyper::http::request::Parts;
 use maud::{Html, html};
 use serde_json::{Map, Value, json};
+use tokio::time::timeout;
 
-use super::table::buy_in::Funds;
+use super::table::action_bar::Funds;
 use super::table::missed_turn::MissedTurn;
 use super::table::regions::{render_felt, render_outcome, render_regions};
 use super::table::{backfill, mucked};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
-use crate::console::html::format;
 use crate::console::html::last_actions::LastActions;
-use crate::console::http::{self, PageResult};
+use crate::console::html::{alerts, format};
+use crate::console::http::{self, PageResult, Params, Response};
+use crate::console::{Console, guard, verify};
 use crate::pb::{self, GameEventType as Type};
 
 /// Streams the updates of a single table. The response ends when the dealer's stream does, and the client then
@@ -130,11 +132,11 @@ async fn build_update(
     let current_events = if is_behind { &[][..] } else { &message.events };
     Box::pin(sent.track_actions(page, &table, current_events)).await;
 
-    let runout: Vec<String> = runout::snapshots_per_street(&table, current_events, page.player())
+    let runout: Vec<String> = watcher::snapshots_per_street(&table, current_events, page.player())
         .into_iter()
         .map(|snapshot| render_felt(page, &snapshot, &sent.actions, &sent.funds).into_string())
         .collect();
-    let street_ms = runout::millis_per_street(&table, runout.len());
+    let street_ms = watcher::millis_per_street(&table, runout.len());
 
     let mut regions = render_regions(page, &table, &sent.actions, &sent.funds, &sent.missed_turn, own_tables);
 
@@ -190,4 +192,18 @@ fn render_event(page: &PageContext, table: &pb::Table, event: &pb::GameEvent) ->
             }
         }
     }
+}
+
+/// How long to wait for the dealer to identify the visitor. The timeout is short, because the page also works without a
+/// dealer.
+const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Returns the `/verify` page with alerts in its footer, or `None` if the dealer does not identify the visitor as a
+/// player in time.
+pub async fn players_page(console: Arc<Console>, request: &Parts) -> Option<Response> {
+    let token = guard::token_from_cookie(request);
+    let begin = PageContext::new(console, request, token.as_deref(), Params::default());
+    let page = timeout(IDENTIFY_TIMEOUT, Box::pin(begin)).await.ok()?.ok()?;
+    (!page.player().is_empty())
+        .then(|| http::file_response(verify::HTML, verify::page_with_footer(&alerts::render(&page).into_string())))
 }

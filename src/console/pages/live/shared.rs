@@ -21,7 +21,7 @@ use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::alerts;
 use crate::console::http::{self, PageResult};
-use crate::console::pages::table::own_seats;
+use crate::console::pages::table::action_bar;
 use crate::pb;
 
 const MAX_PAGES: usize = 32;
@@ -110,7 +110,7 @@ where
 }
 
 async fn list_player_tables(page: Arc<PageContext>) -> PageResult<Vec<pb::TableSummary>> {
-    own_seats::list_tables(&page).await
+    action_bar::list_tables(&page).await
 }
 
 impl SharedStream {
@@ -191,7 +191,7 @@ impl SharedStream {
         let sign_in = alerts::sign_in_key(&self.context);
         let left = alerts::millis_until_expiry(&self.context);
         let own_tables = self.own_tables.borrow();
-        let links = html! { @for table in own_tables.iter() { p { (own_seats::render_link(&self.context, table)) } } };
+        let links = html! { @for table in own_tables.iter() { p { (action_bar::render_link(&self.context, table)) } } };
 
         encode_sse_event(&json!({
             "signIn": sign_in, "millisLeft": left, "seats": self.seats, "isListed": self.is_listed,

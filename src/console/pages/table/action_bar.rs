@@ -2,15 +2,15 @@
 
 use maud::{Html, html};
 
-use super::buy_in::{Offer, OfferKind};
-use super::facts::{hand_in_progress, has_free_seat, has_live_cards, is_open, own_seat, paused_level};
-use super::{form, heading, own_seats};
+use super::facts::{changed_stakes, hand_in_progress, has_free_seat, has_live_cards, is_open, own_seat, paused_level};
+use super::form;
 use crate::console::context::PageContext;
 use crate::console::html::format::{self, number};
 use crate::console::html::widgets::hidden_input;
-use crate::console::html::{felt, links, rules};
-use crate::console::http::url;
-use crate::pb::{self, ActionType};
+use crate::console::html::{felt, links, terms};
+use crate::console::http::{PageResult, url};
+use crate::pb;
+use crate::pb::ActionType;
 
 const TIMED_OUT: &str = "Your time ran out. ";
 
@@ -59,7 +59,7 @@ fn status_and_table_buttons(
     let own = own_seat(page, table);
     // A player without chips is offered a buy-in instead of "Sit in", even one that they cannot afford.
     let must_buy_in_first = offer.is_some() && own.is_some_and(|own| own.chips <= 0);
-    let may_stay = own.is_some_and(own_seats::may_stay);
+    let may_stay = own.is_some_and(may_stay);
     let may_sit_in = match own {
         _ if may_stay => true,
         // A player who still plays their cards needs no button. One who is away needs it even in a table's last hand.
@@ -77,7 +77,7 @@ fn status_and_table_buttons(
     let is_deal_due = is_open(table) && hand.is_none() && has_two_players(table) && halt_reason(table).is_none();
 
     // A visitor who cannot sit down here has probably been moved.
-    let moved_to = other_table.filter(|_| !own_seats::may_seat_newcomers(table));
+    let moved_to = other_table.filter(|_| !may_seat_newcomers(table));
 
     html! {
         @let has_timed_out = has_timed_out && own.is_some() && is_open(table);
@@ -85,7 +85,7 @@ fn status_and_table_buttons(
             @if let Some(advice) = advice { (advice) }
             @else if moved_to.is_none() { @if has_timed_out { (TIMED_OUT) } (status_text(page, table, settings)) }
             @else if table.status() == pb::TableStatus::Closed { "This table is closed." }
-            @if let Some(other) = other_table { " " (own_seats::render_link(page, other)) }
+            @if let Some(other) = other_table { " " (render_link(page, other)) }
         }
         div.moves {
             @if let Some(other) = moved_to {
@@ -122,7 +122,7 @@ fn status_and_table_buttons(
 /// Returns the label of the "Sit in" button, which names the stakes if they are about to change.
 fn sit_in_label(table: &pb::Table, is_leaving: bool) -> String {
     let label = if is_leaving { "Stay" } else { "Sit in" };
-    match heading::changed_stakes(table) {
+    match changed_stakes(table) {
         None => label.to_owned(),
         next => format!("{label} (next hand {})", format::stakes(next)),
     }
@@ -142,8 +142,8 @@ fn turn_buttons(table: &pb::Table, hand: &pb::Hand, turn: &pb::Turn) -> Html {
         _ if format::increases_wager(action) => "primary raise",
         _ => "primary stay",
     };
-    let is_bring_in = rules::is_legal(turn, ActionType::BringIn);
-    let explanation = if is_bring_in && rules::is_legal(turn, ActionType::Fold) {
+    let is_bring_in = terms::is_legal(turn, ActionType::BringIn);
+    let explanation = if is_bring_in && terms::is_legal(turn, ActionType::Fold) {
         Some("Your turn: open the betting, or fold")
     } else if is_bring_in {
         Some("Your turn: you must open the betting")
@@ -233,7 +233,7 @@ fn status_text(page: &PageContext, table: &pb::Table, settings: &pb::TableSettin
             "The table is closed. Any new seat appears here."
         }
         (_, None) if !is_open(table) => "The table is closed.",
-        (Some(own), _) if own_seats::may_stay(own) => "You leave after this hand, and the dealer acts for you.",
+        (Some(own), _) if may_stay(own) => "You leave after this hand, and the dealer acts for you.",
         (Some(own), _) if own.sitting_out && table.level.is_some() => "You are sitting out, and still pay antes.",
         (Some(own), _) if has_live_cards(table, own) && own.away() => "The dealer acts for you in this hand.",
         (Some(own), _) if own.sitting_out && own.chips > 0 && !has_live_cards(table, own) => {
@@ -272,4 +272,246 @@ pub fn last_hand_link(page: &PageContext, table: &pb::Table) -> Html {
             span.muted { "Hand " (hand.hand_number) ": " } a href={ "/hands/" (hand.hand_id) } { "Replay and verify" }
         }
     }
+}
+
+/// Renders the buttons that stay on the first screen, away from the action bar.
+pub fn render_buttons(page: &PageContext, table: &pb::Table) -> Html {
+    let form =
+        |name, label| form::render_action_form(page, table, &html! { button name="move" value=(name) { (label) } });
+    let values = [("table_id", table.table_id.as_str()), ("player_id", page.player())];
+
+    html! {
+        div.buttons {
+            // The action bar has the only button for a player who is leaving.
+            @if let Some(own) = own_seat(page, table).filter(|own| !may_stay(own)) {
+                @if is_open(table) && !own.sitting_out { (form("sit-out", "Sit out")) }
+                // New stakes need a longer label, so that button is in the list of players.
+                @if plays_last_hand(table, own) && changed_stakes(table).is_none() {
+                    (form("sit-in", "Sit in"))
+                }
+                // The dealer does not let a player leave a tournament table.
+                @if table.level.is_none() { (links::form_button(page, "LeaveSeat", "remove", "Leave", &values)) }
+            }
+        }
+    }
+}
+
+/// Returns whether the player is leaving in a way that `SitIn` can cancel. The dealer refuses if staff removed them.
+const fn may_stay(player: &pb::TablePlayer) -> bool {
+    player.leaving && !player.plays_on
+}
+
+/// Returns whether the player sits out from the next hand, but still plays this one. The action bar then has no room
+/// for "Sit in".
+pub fn plays_last_hand(table: &pb::Table, player: &pb::TablePlayer) -> bool {
+    player.sitting_out && has_live_cards(table, player) && !player.away()
+}
+
+/// Lists the open tables at which the visitor has a seat.
+pub async fn list_tables(page: &PageContext) -> PageResult<Vec<pb::TableSummary>> {
+    if page.player().is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let player_id = page.player().to_owned();
+    let request = pb::ListTablesRequest { player_id, all_currencies: true, ..Default::default() };
+    Ok(call!(page, tables.list_tables(request))?.tables)
+}
+
+/// Renders the sentence that links to a table at which the visitor has a seat.
+pub fn render_link(page: &PageContext, table: &pb::TableSummary) -> Html {
+    let name = format::table_name(&table.table_id, table.settings.as_ref());
+    html! { "You have a seat at " (links::table(page, &table.table_id, &name)) "." }
+}
+
+/// Returns whether the visitor may have no seat at this table. A delayed view can show a seat that they have left.
+pub fn may_lack_seat(page: &PageContext, table: &pb::Table) -> bool {
+    let is_delayed = table.settings.as_ref().is_some_and(|settings| settings.spectator_delay.is_some());
+    is_delayed || own_seat(page, table).is_none()
+}
+
+/// Returns whether a visitor without a seat can still play at this table, by taking one.
+fn may_seat_newcomers(table: &pb::Table) -> bool {
+    is_open(table) && table.level.is_none()
+}
+
+/// Returns another table of a visitor who has no seat at this one. A move keeps the currency, so a table in another
+/// currency is returned only if the visitor has nothing else to do here.
+pub fn other_table<'a>(
+    page: &PageContext,
+    table: &pb::Table,
+    own_tables: &'a [pb::TableSummary],
+) -> Option<&'a pb::TableSummary> {
+    let is_listed = own_tables.iter().any(|own| own.table_id == table.table_id);
+    if !may_lack_seat(page, table) || is_listed && own_seat(page, table).is_some() {
+        return None;
+    }
+
+    let currency = table.settings.as_ref().map(|settings| &settings.currency);
+    let mut others = own_tables.iter().filter(|other| other.table_id != table.table_id);
+    let in_same_currency =
+        others.clone().find(|other| other.settings.as_ref().map(|settings| &settings.currency) == currency);
+
+    if may_seat_newcomers(table) { in_same_currency } else { in_same_currency.or_else(|| others.next()) }
+}
+
+/// The default buy-in, in small bets, at a table that has no maximum buy-in.
+const DEFAULT_BUY_IN_BETS: i64 = 20;
+/// A stack counts as short if it is below this many small bets and also below half of the default buy-in.
+const SHORT_STACK_BETS: i64 = 10;
+/// How long a stream caches the wallet's balance, in microseconds. The balance must be polled, because table updates do
+/// not report deposits. Caching avoids a read on every action.
+const BALANCE_TTL_US: i64 = 3_000_000;
+
+/// Returns whether the visitor can buy in and rebuy at this table without staff.
+pub fn can_buy_in_without_staff(page: &PageContext, settings: &pb::TableSettings) -> bool {
+    !page.player().is_empty() && settings.tournament.is_none() && (settings.self_service || page.is_demo())
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum OfferKind {
+    Seat,
+    /// A rebuy. The player already has `held` chips, which count towards the maximum buy-in.
+    Rebuy {
+        held: i64,
+    },
+}
+
+fn offer_kind(page: &PageContext, table: &pb::Table) -> Option<OfferKind> {
+    let settings =
+        table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings) && is_open(table))?;
+    let Some(own) = own_seat(page, table) else { return has_free_seat(table, settings).then_some(OfferKind::Seat) };
+    let dealt = hand_in_progress(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == own.player_id));
+    // Offer no rebuy while the player is still in a hand. If their turn began just as they tapped, they could hit a bet
+    // button instead.
+    let is_in_hand = dealt.is_some_and(|dealt| dealt.status() != pb::HandPlayerStatus::Folded);
+    // Count the chips in the pot too, because voiding the hand would return them.
+    let held = own.chips + dealt.map_or(0, |dealt| dealt.paid_in);
+    let is_short =
+        held < small_bets_in_chips(settings, SHORT_STACK_BETS) && held.saturating_mul(2) < default_buy_in(settings);
+    (is_short && !is_in_hand && !own.leaving).then_some(OfferKind::Rebuy { held })
+}
+
+fn small_bets_in_chips(settings: &pb::TableSettings, count: i64) -> i64 {
+    settings.stakes.unwrap_or_default().small_bet.saturating_mul(count)
+}
+
+fn default_buy_in(settings: &pb::TableSettings) -> i64 {
+    if settings.max_buy_in > 0 {
+        settings.max_buy_in
+    } else {
+        small_bets_in_chips(settings, DEFAULT_BUY_IN_BETS).max(settings.min_buy_in)
+    }
+}
+
+pub struct Offer {
+    pub kind: OfferKind,
+    pub amount: i64,
+    /// The advice to show if the balance is too low. The button remains, because a deposit can arrive at any moment.
+    pub advice: Option<String>,
+}
+
+impl Offer {
+    /// Renders the offer's button, for use inside a [`form::render_action_form`].
+    pub fn button(&self) -> Html {
+        let (name, label) =
+            if self.kind == OfferKind::Seat { ("sit-down", "Sit down with") } else { ("rebuy", "Rebuy") };
+        html! {
+            (hidden_input("amount", &self.amount.to_string()))
+            button.primary[self.advice.is_none()] name="move" value=(name) { (label) " " (number(self.amount)) }
+        }
+    }
+}
+
+/// The cached amounts that bound the visitor's buy-in at one table. Their balance is the upper bound, and their recent
+/// cash-out is a lower bound. If the amounts cannot be loaded, the default buy-in is offered.
+#[derive(Default)]
+pub struct Funds {
+    balance: Option<i64>,
+    recent_cash_out: i64,
+    /// The table's `seq` at the last refresh, and the time of that refresh.
+    read_at: Option<(i32, i64)>,
+}
+
+impl Funds {
+    /// Reloads the amounts if they are stale. Calls the dealer only while a seat or a rebuy can be offered.
+    pub async fn refresh_amounts(&mut self, page: &PageContext, table: &pb::Table) {
+        let now = page.console.world.now();
+        let is_fresh =
+            self.read_at.is_some_and(|(seq, at)| seq == table.seq && (0..BALANCE_TTL_US).contains(&(now - at)));
+        if let Some(settings) = &table.settings
+            && !is_fresh
+            && offer_kind(page, table).is_some()
+        {
+            self.balance = fetch_balance(page, &settings.currency).await;
+            self.recent_cash_out = fetch_recent_cash_out(page, &table.table_id, settings).await;
+            self.read_at = Some((table.seq, now));
+        }
+    }
+
+    pub fn current_offer(&self, page: &PageContext, table: &pb::Table) -> Option<Offer> {
+        if table.play_stopped {
+            return None;
+        }
+        Some(self.build_offer(offer_kind(page, table)?, table.settings.as_ref()?))
+    }
+
+    fn build_offer(&self, kind: OfferKind, settings: &pb::TableSettings) -> Offer {
+        let (minimum, wanted) = match kind {
+            OfferKind::Seat => {
+                (settings.min_buy_in.max(self.recent_cash_out), default_buy_in(settings).max(self.recent_cash_out))
+            }
+            OfferKind::Rebuy { held } => (1, default_buy_in(settings) - held),
+        };
+        let (amount, shortfall) = match self.balance.unwrap_or(wanted) {
+            0 => (wanted, Some("Your wallet is empty".to_owned())),
+            balance if balance < minimum => (wanted, Some(format!("You need {} more", number(minimum - balance)))),
+            balance => (wanted.min(balance), None),
+        };
+        Offer { kind, amount, advice: shortfall.map(|shortfall| shortfall + ". Ask the host for chips.") }
+    }
+}
+
+pub async fn fetch_balance(page: &PageContext, currency: &str) -> Option<i64> {
+    let request = pb::GetWalletRequest { player_id: page.player().to_owned(), currency: currency.to_owned() };
+    Some(call!(page, wallets.get_wallet(request)).ok()?.wallet?.balance)
+}
+
+/// Returns the chips that the visitor took from the table, if they left within its `return_window`. Returns 0
+/// otherwise.
+async fn fetch_recent_cash_out(page: &PageContext, table_id: &str, settings: &pb::TableSettings) -> i64 {
+    let Some(window) = settings.return_window else { return 0 };
+    let seconds = page.console.world.now() / 1_000_000 - window.seconds - i64::from(window.nanos > 0);
+    let request = pb::ListTransfersRequest {
+        player_id: page.player().to_owned(),
+        table_id: table_id.to_owned(),
+        start_time: Some(prost_types::Timestamp { seconds, nanos: 0 }),
+        page_size: 1,
+        ..Default::default()
+    };
+    let newest = call!(page, wallets.list_transfers(request)).unwrap_or_default().transfers;
+    newest.first().map_or(0, |transfer| transfer.amount.max(0))
+}
+
+/// Renders a "Sit down with 1,000" button for a table in a list, if the visitor can sit down there. The button works
+/// without JavaScript, and leads to the table.
+pub async fn sit_down_button(page: &PageContext, table: &pb::TableSummary, balance: Option<i64>) -> Option<Html> {
+    let settings = table.settings.as_ref().filter(|settings| can_buy_in_without_staff(page, settings))?;
+    let has_room = i32::try_from(table.player_ids.len()).is_ok_and(|taken| taken < settings.seat_count);
+    let is_seated = table.player_ids.iter().any(|id| id == page.player());
+    let is_open = !table.closing && table.status() == pb::TableStatus::Open;
+    if !has_room || is_seated || !is_open || page.caller.play_stopped {
+        return None;
+    }
+
+    let recent_cash_out = fetch_recent_cash_out(page, &table.table_id, settings).await;
+    let offer = Funds { balance, recent_cash_out, read_at: None }.build_offer(OfferKind::Seat, settings);
+    Some(html! {
+        form.buttons method="post" action=(form::submit_path(&table.table_id)) {
+            (hidden_input("request_id", &form::request_id_prefix(page, &table.table_id))) (offer.button())
+            (hidden_input("terms", &terms::fingerprint(settings)))
+            @if page.is_demo() { span { (terms::rake_summary(settings).unwrap_or_default()) } }
+            @if let Some(advice) = &offer.advice { small { (advice) } }
+        }
+    })
 }

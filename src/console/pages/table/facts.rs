@@ -30,3 +30,13 @@ pub fn has_live_cards(table: &pb::Table, player: &pb::TablePlayer) -> bool {
         hand_in_progress(table).and_then(|hand| hand.players.iter().find(|it| it.player_id == player.player_id));
     dealt.is_some_and(|dealt| matches!(dealt.status(), pb::HandPlayerStatus::In | pb::HandPlayerStatus::Shown))
 }
+
+/// Returns the stakes of the next hand, if they differ from those of the open hand.
+pub fn changed_stakes(table: &pb::Table) -> Option<pb::Stakes> {
+    let in_play = hand_in_progress(table)?.stakes?;
+    next_stakes(table).filter(|next| *next != in_play)
+}
+
+pub fn next_stakes(table: &pb::Table) -> Option<pb::Stakes> {
+    table.level.map_or(table.settings.as_ref()?.stakes, |level| level.stakes)
+}

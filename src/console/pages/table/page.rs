@@ -2,14 +2,14 @@
 
 use maud::html;
 
-use super::buy_in::Funds;
+use super::action_bar::Funds;
 use super::missed_turn::MissedTurn;
 use super::regions::render_regions;
-use super::{backfill, mucked, own_seats};
+use super::{action_bar, backfill, mucked};
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::{PageContext, with_timeout};
 use crate::console::html::last_actions::LastActions;
-use crate::console::html::{format, rules};
+use crate::console::html::{format, terms};
 use crate::console::http::PageResult;
 use crate::console::layout;
 use crate::console::pages::staff;
@@ -26,8 +26,8 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
     let mut missed_turn = MissedTurn::default();
     missed_turn.track(page, &table, &events).await;
 
-    let own_tables = if own_seats::may_lack_seat(page, &table) {
-        own_seats::list_tables(page).await.unwrap_or_default()
+    let own_tables = if action_bar::may_lack_seat(page, &table) {
+        action_bar::list_tables(page).await.unwrap_or_default()
     } else {
         Vec::new()
     };
@@ -48,7 +48,7 @@ pub async fn page(page: &PageContext, id: &str) -> PageResult {
         }
         div.stage {
             div.play {
-                (rules::how_to_play())
+                (terms::how_to_play())
                 div id="felt" { (regions.felt) }
                 div id="winners" role="status" aria-label="Last result" tabindex="0" { (regions.winners) }
                 div id="own-seat" { (regions.own_seat) }

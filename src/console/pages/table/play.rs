@@ -2,7 +2,7 @@
 
 use maud::html;
 
-use super::buy_in;
+use super::action_bar;
 use super::facts::own_seat;
 use crate::client::{Problem, ProblemKind};
 use crate::console::context::PageContext;
@@ -68,7 +68,7 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
     if let Err(problem) = move_chips_to_table(page, id, is_rebuy, amount).await {
         if problem.reason == "BALANCE_TOO_LOW"
             && let Some(settings) = &table.settings
-            && let Some(balance) = buy_in::fetch_balance(page, &settings.currency).await
+            && let Some(balance) = action_bar::fetch_balance(page, &settings.currency).await
         {
             move_chips_up_to_balance(page, id, is_rebuy, amount, balance).await?;
         } else {

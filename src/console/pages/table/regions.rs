@@ -2,11 +2,12 @@
 
 use maud::{Html, html};
 
-use super::buy_in::{self, Funds, OfferKind};
-use super::facts::{hand_in_progress, has_free_seat, is_open, paused_level};
+use super::action_bar::{Funds, OfferKind};
+use super::facts::{changed_stakes, hand_in_progress, has_free_seat, is_open, next_stakes, paused_level};
 use super::missed_turn::MissedTurn;
-use super::{action_bar, form, heading, own_seats};
+use super::{action_bar, form};
 use crate::console::context::PageContext;
+use crate::console::html::format::number;
 use crate::console::html::last_actions::LastActions;
 use crate::console::html::{felt, format, links, outcome, terms, widgets};
 use crate::console::http::url;
@@ -53,12 +54,12 @@ pub fn render_regions(
 ) -> Regions {
     let settings = &table.settings.clone().unwrap_or_default();
     let offer = funds.current_offer(page, table);
-    let other_table = own_seats::other_table(page, table, own_tables);
+    let other_table = action_bar::other_table(page, table, own_tables);
     Regions {
         winners: render_outcome(table, table.hand.as_ref()),
         title: render_title(page, table, settings),
         felt: render_felt(page, table, actions, funds),
-        own_seat: own_seats::render_buttons(page, table),
+        own_seat: action_bar::render_buttons(page, table),
         actions: action_bar::render(page, table, settings, offer.as_ref(), other_table, missed_turn.has_timed_out()),
         last_hand: action_bar::last_hand_link(page, table),
         seats: render_seats(page, table, settings),
@@ -68,7 +69,7 @@ pub fn render_regions(
 
 fn render_terms(table: &pb::Table, settings: &pb::TableSettings) -> Html {
     html! {
-        @if table.terms_changed || heading::changed_stakes(table).is_some() {
+        @if table.terms_changed || changed_stakes(table).is_some() {
             p.muted { "These terms apply from the next hand. The open hand keeps those with which it was dealt." }
         }
         (terms::render_list(settings))
@@ -106,7 +107,7 @@ fn render_title(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
 
     html! {
         div.heading {
-            (heading::render(table, settings))
+            (render(table, settings))
             div.buttons {
                 a.button href=(url("/hands", &[("table", id)])) { "Past hands" }
                 @if page.may_call("ListTableChanges") { a.button href={ "/tables/" (id) "/history" } { "History" } }
@@ -153,14 +154,14 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         let is_own = player.player_id == page.player();
         let buttons = html! {
             div.buttons {
-                @let next_stakes = heading::changed_stakes(table);
-                @if is_own && own_seats::plays_last_hand(table, player) && next_stakes.is_some() {
+                @let next_stakes = changed_stakes(table);
+                @if is_own && action_bar::plays_last_hand(table, player) && next_stakes.is_some() {
                     @let sit_in = html! {
                         button name="move" value="sit-in" { "Play the next hand at " (format::stakes(next_stakes)) }
                     };
                     (form::render_action_form(page, table, &sit_in))
                 }
-                @if is_open(table) && (is_staff || is_own && buy_in::can_buy_in_without_staff(page, settings)) {
+                @if is_open(table) && (is_staff || is_own && action_bar::can_buy_in_without_staff(page, settings)) {
                     (links::form_button(page, "AddChips", "add-chips", "Add chips", &values))
                 }
                 @if !is_own && page.may_see_player(&player.player_id) && (!player.leaving || page.may_call("Act")) {
@@ -204,4 +205,62 @@ fn render_seats(page: &PageContext, table: &pb::Table, settings: &pb::TableSetti
         p.muted { "Table id: " code { (id) } }
     };
     widgets::panel("Players", Ok(content))
+}
+
+// The name and the terms above a live table. A table's settings describe its next hand, so whatever may differ in the
+// open hand is labelled "Next hand".
+
+pub fn render(table: &pb::Table, settings: &pb::TableSettings) -> Html {
+    let hand = hand_in_progress(table);
+    let stakes = hand.map_or_else(|| next_stakes(table), |hand| hand.stakes);
+    let seconds = |time: prost_types::Duration| time.to_string().replace('s', " s");
+
+    html! {
+        div.about {
+            h1 { (format::text(&format::table_name(&table.table_id, Some(settings)))) }
+            p.muted.stakes {
+                span.game { "Razz " } (describe_stakes_in_play(table, settings))
+                @if table.play_stopped && is_open(table) { " " span.tag.warn { "Play is stopped" } }
+                @if table.lease_lapsed && is_open(table) { " " span.tag.warn { "Clocks are paused" } }
+                @if table.closing && hand.is_some() { " " span.tag.warn { "last hand" } }
+            }
+            p.muted.details {
+                @if settings.guests.is_some() { " " span.tag { "private" } }
+                @if let Some(stakes) = stakes {
+                    span { " · ante " (number(stakes.ante())) } span { " · bring-in " (number(stakes.bring_in)) }
+                }
+                @if !settings.currency.is_empty() { span { " · " (settings.currency) } }
+                @if let Some(time) = settings.cut_time { span { " · " (seconds(time)) " to cut" } }
+                @if let Some(delay) = settings.spectator_delay.filter(|_| !table.terms_changed) {
+                    span { " · spectators see it " (seconds(delay)) " late" }
+                }
+            }
+            (render_rake_and_changes(table, settings))
+        }
+    }
+}
+
+fn describe_stakes_in_play(table: &pb::Table, settings: &pb::TableSettings) -> String {
+    match (hand_in_progress(table), table.level) {
+        (None, level) => format::stakes_and_level(settings, level.as_ref()),
+        (Some(hand), None) => format::stakes(hand.stakes),
+        (Some(hand), Some(now)) => {
+            let at_deal =
+                pb::CurrentLevel { number: hand.tournament_level, stakes: hand.stakes, is_break: false, ..now };
+            format::stakes_and_level(settings, Some(&at_deal))
+        }
+    }
+}
+
+fn render_rake_and_changes(table: &pb::Table, settings: &pb::TableSettings) -> Html {
+    let rake = terms::rake_summary(settings);
+    let is_changed = changed_stakes(table).is_some() || table.terms_changed && rake.is_some();
+
+    html! {
+        @if is_changed {
+            p.muted.rake.next {
+                "Next hand: " (format::stakes(next_stakes(table))) @if let Some(rake) = rake { " · " (rake) }
+            }
+        } @else if let Some(rake) = rake { p.muted.rake { (rake) } }
+    }
 }

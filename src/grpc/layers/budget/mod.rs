@@ -1,31 +1,34 @@
 //! The layer that charges the bytes of each call to its connection's [`Budget`], and rejects requests that are too
 //! large or too slow.
 
-mod request;
-mod response;
+#[cfg(test)]
+mod tests;
 
 use std::mem;
+use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use futures_util::{FutureExt, stream};
-use http_body::{Body as HttpBody, Frame};
+use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::{BodyExt, Full, StreamBody};
+use tokio::sync::oneshot;
+use tokio::time::{Sleep, sleep};
 use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::http::{Request, Response};
 use tonic::codegen::{Bytes, Service, StdError};
 use tower::{Layer, ServiceExt};
 
-use self::request::RequestBody;
-pub(super) use self::request::read_to_end;
-use self::response::ResponseBody;
 use super::deadline;
 use super::limits::{CallGuard, CallerLimits, LimitExceeded};
 use crate::dealer::run_to_completion;
 use crate::grpc::methods::{self, Kind};
 use crate::grpc::net::BoxFuture;
-use crate::grpc::net::memory::{Budget, CancelGuard, Permit, Reservation};
+use crate::grpc::net::memory::{
+    Budget, CancelGuard, MAX_REQUEST_BYTES, Permit, Reservation, SHORT_REQUEST_BYTES, SMALL_RESPONSE_BYTES,
+};
 use crate::grpc::net::peer::Peer;
 use crate::grpc::net::ticket::{StreamSlot, Ticket};
 use crate::grpc::status;
@@ -263,5 +266,151 @@ where
     }
 }
 
-#[cfg(test)]
-mod tests;
+/// How long a request may take to arrive.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Reads a request body into one buffer. The frames are copied, because even a tiny frame keeps a whole transport
+/// buffer alive.
+pub(super) async fn read_to_end(body: &mut Body) -> Result<Vec<u8>, Status> {
+    // Check the declared length before reading, so that a client that waits for `100 Continue` never sends an oversized
+    // body.
+    if body.size_hint().lower() > (MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES) as u64 {
+        return Err(status::request_too_long());
+    }
+    let mut bytes = Vec::new();
+    while let Some(frame) = body.frame().await {
+        bytes.extend_from_slice(&frame?.into_data().unwrap_or_default());
+    }
+    Ok(bytes)
+}
+
+/// A request body with a timeout and a size limit. Its bytes count against the budget until it is dropped.
+struct RequestBody {
+    body: Body,
+    budget: Arc<Budget>,
+    bytes: usize,
+    has_timeout: bool,
+    /// The timeout, which starts the first time that the service has to wait for the client's data.
+    timeout: Option<Pin<Box<Sleep>>>,
+}
+
+impl RequestBody {
+    fn wrap_with_limits(body: Body, budget: &Arc<Budget>, has_timeout: bool) -> Body {
+        Body::new(RequestBody { body, budget: Arc::clone(budget), bytes: 0, has_timeout, timeout: None })
+    }
+
+    fn count_bytes(&mut self, bytes: usize) -> Result<(), Status> {
+        self.bytes += bytes;
+        let has_room = self.budget.add_partial_request(bytes);
+        if self.bytes > MESSAGE_HEADER_BYTES + MAX_REQUEST_BYTES {
+            return Err(status::request_too_long());
+        }
+        // Accept short requests even if the budget is used up, because other clients may share this connection, for
+        // example through a proxy.
+        if has_room || self.bytes <= SHORT_REQUEST_BYTES { Ok(()) } else { Err(status::too_many_partial_requests()) }
+    }
+}
+
+impl HttpBody for RequestBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) {
+            let Some(Ok(frame)) = frame else { return Poll::Ready(frame) };
+            let counted = self.count_bytes(frame.data_ref().map_or(0, Bytes::len));
+            return Poll::Ready(Some(counted.map(|()| frame)));
+        }
+        if !self.has_timeout {
+            return Poll::Pending;
+        }
+        let timeout = self.timeout.get_or_insert_with(|| Box::pin(sleep(REQUEST_TIMEOUT)));
+        ready!(timeout.as_mut().poll(cx));
+        Poll::Ready(Some(Err(status::request_timed_out(REQUEST_TIMEOUT))))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}
+
+impl Drop for RequestBody {
+    fn drop(&mut self) {
+        self.budget.remove_partial_request(self.bytes);
+    }
+}
+
+/// A response body whose bytes count against the budget until the client has read them.
+struct ResponseBody {
+    pub body: Body,
+    pub kind: Kind,
+    pub budget: Arc<Budget>,
+    pub permit: Permit,
+    /// The memory that has been reserved for the next message.
+    pub reserved: Reservation,
+    /// Set while a large message is unread, and resolves when it has been read. Until then, the stream does not produce
+    /// its next message.
+    pub unread: Option<oneshot::Receiver<!>>,
+    /// Set only for endless streams. Resolves to the stream's final status when the connection begins to close.
+    pub end: Option<BoxFuture<Status>>,
+    /// Count the call against the limits of its caller and of the connections.
+    pub _guards: (Option<CallGuard>, Option<Arc<StreamSlot>>),
+}
+
+impl ResponseBody {
+    fn end_with(&mut self, status: &Status) -> Frame<Bytes> {
+        self.end = None;
+        self.body = Body::empty();
+        Frame::trailers(status::status_to_trailers(status))
+    }
+
+    fn charge_message(&mut self, message: Bytes) -> Frame<Bytes> {
+        if message.len() <= SMALL_RESPONSE_BYTES {
+            return Frame::data(self.budget.track_unread(message, self.permit.clone()));
+        }
+        let mut reserved = std::mem::take(&mut self.reserved);
+        // A connection can have too many of these streams for each to hold a large message while it waits for memory.
+        // The client loses nothing, because it can resume the stream.
+        if self.kind == Kind::Watch && !self.budget.try_reserve(&mut reserved, message.len()) {
+            return self.end_with(&status::no_room_for_message());
+        }
+        let (is_read, unread) = oneshot::channel();
+        self.unread = self.kind.is_stream().then_some(unread);
+        Frame::data(self.budget.track_unread(message, (self.permit.clone(), reserved, is_read)))
+    }
+}
+
+impl HttpBody for ResponseBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        if let Some(unread) = &mut self.unread {
+            _ = ready!(unread.poll_unpin(cx));
+            self.unread = None;
+        }
+        let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(cx) else {
+            let Some(end) = &mut self.end else { return Poll::Pending };
+            let status = ready!(end.as_mut().poll(cx));
+            return Poll::Ready(Some(Ok(self.end_with(&status))));
+        };
+        let Some(Ok(frame)) = frame else { return Poll::Ready(frame) };
+        let frame = match frame.into_data() {
+            Ok(message) => self.charge_message(message),
+            Err(trailers) => trailers,
+        };
+        Poll::Ready(Some(Ok(frame)))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}

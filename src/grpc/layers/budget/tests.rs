@@ -6,8 +6,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tower::service_fn;
 
-use super::request::REQUEST_TIMEOUT;
-use super::*;
+use super::{REQUEST_TIMEOUT, *};
 use crate::grpc::layers::limits::{Allowance, Allowances};
 use crate::grpc::net::memory::MAX_REQUEST_BYTES;
 use crate::identity::Role;

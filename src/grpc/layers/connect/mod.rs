@@ -3,23 +3,23 @@
 //! [`handle_connect_request`] runs outside the other layers, so they see only gRPC. It translates the request's headers
 //! and the whole response. The request's body is left to the innermost layer, `decode`.
 
-mod error;
 pub(in crate::grpc) mod read_json;
-mod request;
 mod response;
 
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 
 use futures_util::FutureExt;
+use http_body::{Body as HttpBody, Frame, SizeHint};
 use tonic::body::Body;
+use tonic::codegen::Bytes;
 use tonic::codegen::http::header::{ACCEPT_ENCODING, CACHE_CONTROL, CONNECTION, CONTENT_ENCODING, CONTENT_TYPE};
 use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, Version};
 use tonic::{Code, Status};
 
-use self::request::require_complete_body;
 use self::response::{Messages, Translator};
 use super::budget::MESSAGE_HEADER_BYTES;
-use super::decode::{ENCODING, LAST_EVENT_ID};
 use super::observe;
 use crate::grpc::json::write::Layout;
 use crate::grpc::json::{self};
@@ -29,6 +29,11 @@ use crate::grpc::net::memory::Budget;
 use crate::grpc::net::peer::Peer;
 use crate::grpc::status;
 use crate::telemetry::RpcSystem;
+
+/// The header that names a request's compression. The other protocols' headers are translated to it.
+pub(super) const ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");
+/// The header in which an SSE client sends the `id` of the last event that it received.
+pub(super) const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 pub(super) const GRPC: &str = "application/grpc";
 
@@ -145,7 +150,7 @@ pub(super) async fn handle_connect_request(
     let mut response = match run_call.await {
         Ok(body) => format.build_response(body),
         Err(error) => {
-            let error = if has_event_id { error::mention_event_id(error) } else { error };
+            let error = if has_event_id { response::mention_event_id(error) } else { error };
             build_failed_call_response(&error, format, &budget)
         }
     };
@@ -162,7 +167,7 @@ fn find_budget(request: &Request<Body>) -> Arc<Budget> {
 }
 
 fn build_failed_call_response(error: &Status, format: Format, budget: &Arc<Budget>) -> Response<Body> {
-    let mut response = error::build_error_response(error, format, budget);
+    let mut response = response::build_error_response(error, format, budget);
     if error.code() == Code::Unimplemented {
         // The cause may be an unsupported compression, so name the supported one.
         let (_, accept_encoding) = format.encoding_headers();
@@ -179,8 +184,8 @@ pub(super) fn reject_request(
     error: impl FnOnce() -> Status,
 ) -> Response<Body> {
     let error = observe::record_rejection(request, error);
-    let mut response = error::build_error_response(&error, Format::Unary(Codec::Json), &find_budget(request));
-    error::set_status(&mut response, http);
+    let mut response = response::build_error_response(&error, Format::Unary(Codec::Json), &find_budget(request));
+    response::set_status(&mut response, http);
     response
 }
 
@@ -220,4 +225,43 @@ fn translate_headers(headers: &mut HeaderMap, format: Format) -> Result<(), &'st
     headers.insert(ENCODING, encoding.unwrap_or(HeaderValue::from_static("identity")));
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(GRPC));
     Ok(())
+}
+
+// Detects a request that was cut short. A unary Connect message has no length prefix, and a truncated protobuf message
+// may still decode without an error.
+
+/// Makes the body of `request` end with an error unless it is complete.
+fn require_complete_body(request: &mut Request<Body>) {
+    let is_http2 = request.version() == Version::HTTP_2;
+    *request.body_mut() = Body::new(CompleteBody { body: std::mem::take(request.body_mut()), is_http2 });
+}
+
+struct CompleteBody {
+    body: Body,
+    is_http2: bool,
+}
+
+impl HttpBody for CompleteBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let is_complete = match ready!(Pin::new(&mut self.body).poll_frame(cx)) {
+            Some(Ok(frame)) => return Poll::Ready(Some(Ok(frame))),
+            Some(Err(_)) => false,
+            // hyper can report a stream reset as a normal end.
+            None => !self.is_http2 || self.body.is_end_stream(),
+        };
+
+        self.body = Body::empty();
+        if is_complete {
+            return Poll::Ready(None);
+        }
+        let error = status::unreadable_request(Code::InvalidArgument, "the body is incomplete, or not valid HTTP");
+        Poll::Ready(Some(Err(error)))
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
 }

@@ -10,5 +10,3 @@ pub(crate) mod reports;
 pub(crate) mod rows;
 #[expect(missing_docs, reason = "only `internal` exports it")]
 pub(crate) mod schema;
-#[expect(missing_docs, reason = "only `internal` exports it")]
-pub(crate) mod sweep;

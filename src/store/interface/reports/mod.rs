@@ -1,6 +1,5 @@
 //! Storage for reports. Migrations 11 and 27 document the tables.
 
-mod batch;
 pub(in crate::store) mod rows;
 mod slice;
 mod totals;
@@ -9,14 +8,13 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
-pub use batch::Batch;
 pub use slice::{Selection, Slice};
 pub use totals::{ALL_PLAYERS, Figure, Span, Subtotal, TotalKey, Totals, TotalsQuery};
 
 use super::error::StoreError;
 use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
-use crate::ledger::{HandId, Seq, TableId};
+use crate::ledger::{HandId, Party, Seq, TableId};
 
 /// The position in the log up to which the reports are complete.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -305,4 +303,54 @@ pub(crate) fn saturating_i64(sum: i128) -> i64 {
 /// Returns the error for a report row that no dealer could have written.
 pub(crate) fn damaged_row_error() -> StoreError {
     StoreError::Corrupt("a row of the reports cannot be read: run `razz-dealer report rebuild`".to_owned())
+}
+
+/// The rows and sums that a range of consecutive log entries adds to the reports. Each amount is listed only for its
+/// shortest span. Many entries share a longer span, so it is cheaper to add those up once for the whole batch.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Batch {
+    /// The new hand rows.
+    pub hands: Vec<(Currency, HandRow)>,
+    /// The new seat rows.
+    pub seats: Vec<(Currency, PlayerId, SeatRow)>,
+    /// The new deck openings.
+    pub openings: Vec<OpeningRow>,
+    /// The rake to add to each quarter-hour.
+    pub sums: BTreeMap<SumKey, Sum>,
+    /// The amounts to add to the totals of single players, of the house and of the prize pool.
+    pub totals: BTreeMap<TotalKey, Subtotal>,
+    /// The number of entries that could not be read.
+    pub unreadable: u64,
+}
+
+impl Batch {
+    /// Returns what to add to each stored sum of rake.
+    pub(crate) fn all_sums(&self) -> BTreeMap<SumKey, Sum> {
+        let mut all = self.sums.clone();
+        for (key, sum) in &self.sums {
+            let day = SumKey { is_day: true, start: Span::Day.round_down(key.start), ..key.clone() };
+            *all.entry(day).or_default() += *sum;
+        }
+        all
+    }
+
+    /// Returns what to add to each stored total.
+    pub(crate) fn all_totals(&self) -> BTreeMap<TotalKey, Subtotal> {
+        // `None` stands for all players. Comparing empty strings is many times slower on processors with AVX-512.
+        let mut all = BTreeMap::<_, Subtotal>::new();
+        for (TotalKey { currency, player, span: shortest, start, figure }, subtotal) in &self.totals {
+            for name in [Some(player.as_str())].into_iter().chain((Party::of(player) == Party::Player).then_some(None))
+            {
+                for span in Span::ALL.into_iter().filter(|span| span >= shortest) {
+                    *all.entry((currency, name, span, span.round_down(*start), *figure)).or_default() += *subtotal;
+                }
+            }
+        }
+
+        let with_key = all.into_iter().map(|((currency, name, span, start, figure), subtotal)| {
+            let player = name.unwrap_or(ALL_PLAYERS).to_owned();
+            (TotalKey { currency: currency.clone(), player, span, start, figure }, subtotal)
+        });
+        with_key.collect()
+    }
 }

@@ -1,13 +1,11 @@
 //! Database connections: the heartbeat, trials, primary selection, the pool, and the writers' connections.
 
-mod abandoned;
 mod budget;
 pub(super) mod condition;
 pub(super) mod connection;
 pub(super) mod endpoint;
 pub(super) mod heartbeat;
 pub(super) mod options;
-mod outages;
 pub(super) mod pool;
 pub(super) mod primary;
 mod readers;

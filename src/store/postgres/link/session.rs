@@ -22,7 +22,7 @@ pub(crate) struct Session {
     pub(super) pid: i32,
     /// Whether [`super::options::disconnect_check_sql`] has run on this session.
     pub checks_client: bool,
-    /// Whether [`super::outages::OutagePolicy`] has accepted this session's server.
+    /// Whether [`super::pool::OutagePolicy`] has accepted this session's server.
     pub(super) has_known_history: bool,
     /// How often all sessions had been replaced when this one was opened.
     pub(super) generation: u64,

@@ -1,7 +1,5 @@
 //! Creates, migrates and checks the schema. The schema's owner runs the migrations, and dealers only check the schema.
 
-pub(super) mod old_dealers;
-mod payment_index;
 mod repair;
 mod suitability;
 
@@ -10,7 +8,7 @@ use std::time::Duration;
 
 use repair::Repairs;
 use sqlx::migrate::{MigrateError, Migrator};
-use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection, Row as _, raw_sql};
 use suitability::DatabaseFacts;
 
 use super::error::{Failure, Refusal};
@@ -19,7 +17,8 @@ use super::link::options::{ReadMode, with_result_settings};
 use super::link::pool::{Pool, TypedQuery};
 use super::link::status_queries::{RIGHTS, Rights};
 use super::link::waits::warn_if_slow;
-use super::schema::{compare_schema, row_security, table_names};
+use super::schema;
+use super::schema::{compare_schema, table_names};
 use super::settings::PostgresSettings;
 use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::require_complete_schema;
@@ -85,7 +84,7 @@ pub(crate) async fn upgrade_database_schema(
     }
 
     if upgraded.schema.to == migrations::newest_version(&MIGRATIONS) {
-        payment_index::build_if_missing(&mut conn).await;
+        build_if_missing(&mut conn).await;
     }
     conn.close().await.map_err(migration_error)?;
     Ok(UpgradeOutcome { schema: Migrated { from, ..upgraded.schema }, ..upgraded })
@@ -285,9 +284,9 @@ pub(super) enum AlteredSchema {
 /// Checks at startup that the schema and the server version are usable, and warns about unsafe settings and roles.
 pub(super) async fn check_database_at_startup(pool: &Arc<Pool>, altered: AlteredSchema) -> Result<(), StoreError> {
     match altered {
-        AlteredSchema::MayFail => row_security::require_none(pool).await?,
+        AlteredSchema::MayFail => schema::require_none(pool).await?,
         // An audit must be able to report this. The function still tells whether this build is too old.
-        AlteredSchema::IsTolerated if row_security::hides_version(pool).await? => {
+        AlteredSchema::IsTolerated if schema::hides_version(pool).await? => {
             let oldest = pool.read(oldest_dealer_query).await?.pop().map_or(0, |(oldest,)| oldest);
             return check_newer_schema_is_usable(oldest, oldest);
         }
@@ -356,6 +355,84 @@ async fn warn_of_unfinished_migration(pool: &Arc<Pool>) -> Result<(), StoreError
             tracing::error!("{why}");
         } else if let Some((needed,)) = pool.read(repair::missing_rights_query).await?.first() {
             tracing::warn!(needed, "database privileges are missing: run `razz-dealer migrate` as the schema's owner");
+        }
+    }
+    Ok(())
+}
+
+// Waits for the old dealers to stop during a rolling upgrade.
+//
+// Released dealers do not register their version, so new dealers are recognised by their `application_name`.
+
+/// Waits until `seconds` have passed without any old dealer being connected. A single check could miss a dealer that is
+/// reconnecting, or one that is behind a pooler.
+pub(crate) async fn wait_for_old_dealers(settings: &PostgresSettings, seconds: u32) -> Result<(), StoreError> {
+    let store_error = |error: sqlx::Error| Failure::from(error).into_read_error();
+    let mut conn = connect_to_primary(settings).await?;
+
+    let mut remaining = seconds;
+    let mut reported = Vec::new();
+    loop {
+        // Use `raw_sql`, because a prepared statement would not work through a pooler.
+        let rows = sqlx::raw_sql(include_str!("old_dealers.sql")).fetch_all(&mut conn).await.map_err(store_error)?;
+        let sessions: Vec<String> =
+            rows.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>().map_err(store_error)?;
+
+        if sessions.is_empty() {
+            if remaining == 0 {
+                return conn.close().await.map_err(store_error);
+            }
+            remaining -= 1;
+        } else {
+            remaining = seconds;
+            if sessions != reported {
+                tracing::warn!(?sessions, "waiting for old dealers to disconnect: see pg_stat_activity");
+                reported = sessions;
+            }
+        }
+
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
+
+// Builds the indexes of migrations 23 and 28 without blocking payments. That is not possible inside a migration's
+// transaction.
+
+/// The name and the key of each index.
+const INDEXES: [(&str, &str); 2] = [
+    ("razz_payment_times", "stored_at, player, seq"),
+    ("razz_payment_currencies", "split_part(player, ' ', 2), stored_at, player, seq"),
+];
+
+/// A failure is only a warning, because everything works without the index.
+async fn build_if_missing(conn: &mut PgConnection) {
+    let notice = "building the index of payments, which waits for older transactions such as pg_dump. Play continues";
+    if let Err(error) = warn_if_slow(notice, try_build(conn)).await {
+        tracing::warn!(
+            %error,
+            "the index of payments was not built, so their list is slow: run `migrate` again. If it timed out, first \
+             run `ALTER ROLE CURRENT_USER IN DATABASE name SET statement_timeout = 0` with the same login and your \
+             database's name, and likewise `SET lock_timeout = 0`. Restore both settings afterwards"
+        );
+    }
+}
+
+async fn try_build(conn: &mut PgConnection) -> Result<(), sqlx::Error> {
+    for (name, key) in INDEXES {
+        // This returns a row if the index is complete, or if another `migrate` is building it.
+        let find = format!(
+            "SELECT 1 FROM pg_index WHERE indexrelid = to_regclass('public.{name}') \
+             AND (indisvalid OR indexrelid IN ( \
+                 SELECT index_relid FROM pg_stat_progress_create_index WHERE datname = current_database() \
+             ))"
+        );
+        if raw_sql(AssertSqlSafe(find)).fetch_all(&mut *conn).await?.is_empty() {
+            // An interrupted build leaves an invalid index behind.
+            let drop = format!("DROP INDEX CONCURRENTLY IF EXISTS public.{name}");
+            raw_sql(AssertSqlSafe(drop)).execute(&mut *conn).await?;
+            let create =
+                format!("CREATE INDEX CONCURRENTLY {name} ON public.wallet_records ({key}) WHERE seat IS NULL");
+            raw_sql(AssertSqlSafe(create)).execute(&mut *conn).await?;
         }
     }
     Ok(())

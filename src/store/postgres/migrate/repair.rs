@@ -7,7 +7,7 @@ use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::{MissingKey, require_complete_schema};
 use crate::store::postgres::link::options::CATALOG_SETTINGS;
 use crate::store::postgres::link::pool::TypedQuery;
-use crate::store::postgres::schema::keys::{find_missing_keys, indexes_query};
+use crate::store::postgres::schema::{find_missing_keys, indexes_query};
 
 /// The parts of a database that `migrate` had to repair.
 #[derive(Clone, Copy, Debug, Default)]

@@ -4,34 +4,32 @@
 //! plain columns, owners, tablespaces, storage options, defaults, foreign keys, grants, and missing triggers and CHECK
 //! constraints are not.
 
-mod declarations;
+pub(super) mod declarations;
 mod expected;
-pub(super) mod keys;
-pub(super) mod row_security;
-pub(super) mod scan;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) use expected::table_names;
-use expected::{Column, FUNCTIONS, PARTITIONED_TABLES, TABLES, parse_columns};
-use sqlx::query_as;
+use expected::{Column, FUNCTIONS, KEYS, Key, PARTITIONED_TABLES, TABLES, parse_columns};
+use sqlx::postgres::PgRow;
+use sqlx::{FromRow, Row, query_as};
 
 use super::error::Refusal;
 use super::link::options::ReadMode;
 use super::link::pool::{DecodeRow, Pool};
 use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::{MissingKey, SchemaComparison};
+use crate::store::postgres::link::pool::TypedQuery;
 use crate::store::shared::migrations;
 use crate::store::shared::schema::{describe_unknown_trigger, hash_definition};
 
 pub(super) async fn read_missing_keys_if_allowed(pool: &Arc<Pool>) -> Result<Vec<MissingKey>, StoreError> {
-    let Some(indexes) = pool.read_unless(Refusal::MissingPrivilege, ReadMode::Catalog, keys::indexes_query).await?
-    else {
+    let Some(indexes) = pool.read_unless(Refusal::MissingPrivilege, ReadMode::Catalog, indexes_query).await? else {
         tracing::warn!("the unique keys were not checked: this role may not read the catalogue");
         return Ok(Vec::new());
     };
-    Ok(keys::find_missing_keys(&indexes))
+    Ok(find_missing_keys(&indexes))
 }
 
 pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison, StoreError> {
@@ -39,7 +37,7 @@ pub(super) async fn compare_schema(pool: &Arc<Pool>) -> Result<SchemaComparison,
     let tables = compare_tables(pool, &mut comparison.differences).await?;
     compare_children(pool, &tables, &mut comparison.differences).await?;
     compare_columns(pool, &tables, &mut comparison).await?;
-    comparison.add_missing_keys(keys::find_missing_keys(&pool.read_catalog(keys::indexes_query).await?));
+    comparison.add_missing_keys(find_missing_keys(&pool.read_catalog(indexes_query).await?));
     compare_functions(pool, &mut comparison.differences).await?;
     find_trusted_functions(pool, &tables, &mut comparison.differences).await?;
     find_unknown_triggers(pool, &tables, &mut comparison).await?;
@@ -173,7 +171,7 @@ async fn compare_columns(
 
 async fn is_schema_newer(pool: &Arc<Pool>) -> Result<bool, StoreError> {
     // A failed read would end the comparison, and so hide the differences.
-    if row_security::hides_version(pool).await? {
+    if hides_version(pool).await? {
         return Ok(false);
     }
 
@@ -242,4 +240,129 @@ async fn find_trusted_functions(
         )
     }));
     Ok(())
+}
+
+// Finds the unique keys that the database does not enforce. A key is recognised by its structure, not by its name.
+
+/// A row of `indexes.sql`.
+pub(in crate::store::postgres) struct RelationRow {
+    relation: String,
+    is_table: bool,
+    index: Option<Index>,
+}
+
+struct Index {
+    /// The name, quoted for SQL if necessary.
+    name: String,
+    columns: String,
+    predicate: Option<String>,
+    rejects_duplicates: bool,
+    is_primary: bool,
+    is_constraint: bool,
+}
+
+impl FromRow<'_, PgRow> for RelationRow {
+    fn from_row(row: &PgRow) -> Result<RelationRow, sqlx::Error> {
+        let index = match row.try_get("name")? {
+            Some(name) => Some(Index {
+                name,
+                columns: row.try_get("columns")?,
+                predicate: row.try_get("predicate")?,
+                rejects_duplicates: row.try_get("rejects_duplicates")?,
+                is_primary: row.try_get("is_primary")?,
+                is_constraint: row.try_get("is_constraint")?,
+            }),
+            None => None,
+        };
+        Ok(RelationRow { relation: row.try_get("relation")?, is_table: row.try_get("is_table")?, index })
+    }
+}
+
+/// Builds the query for [`find_missing_keys`]. It needs the settings of `CATALOG_SETTINGS`.
+pub(in crate::store::postgres) fn indexes_query() -> TypedQuery<RelationRow> {
+    // The names of the keys are included, because a repair must know whether they are taken.
+    let tables = table_names().into_iter().map(str::to_owned);
+    let names: Vec<String> = tables.chain(KEYS.iter().map(Key::index_name)).collect();
+    sqlx::query_as(include_str!("indexes.sql")).bind(names)
+}
+
+pub(in crate::store::postgres) fn find_missing_keys(rows: &[RelationRow]) -> Vec<MissingKey> {
+    let is_enforced = |key: &Key| {
+        indexes_of(rows, key.table).any(|index| {
+            index.rejects_duplicates && index.columns == key.columns && index.predicate.as_deref() == key.predicate
+        })
+    };
+    let describe = |key: &Key| {
+        let name = match key.unique_name {
+            Some(name) => format!("the unique index {name} of {}", key.table),
+            None => format!("the primary key of {}", key.table),
+        };
+        let has_table = rows.iter().any(|row| row.relation == key.table && row.is_table);
+        MissingKey { name, repair: has_table.then(|| build_repair(rows, key)) }
+    };
+    KEYS.iter().filter(|key| !is_enforced(key)).map(describe).collect()
+}
+
+fn indexes_of<'a>(rows: &'a [RelationRow], table: &'a str) -> impl Iterator<Item = &'a Index> {
+    rows.iter().filter(move |row| row.relation == table).filter_map(|row| row.index.as_ref())
+}
+
+/// Returns the statements that drop any index of the table that is in the way, and create the key.
+fn build_repair(rows: &[RelationRow], key: &Key) -> String {
+    let Key { unique_name, table, columns, predicate } = *key;
+    let name = key.index_name();
+
+    let mut statements = Vec::new();
+    for index in indexes_of(rows, table) {
+        let is_in_the_way = index.name == name || index.is_primary && unique_name.is_none();
+        if is_in_the_way && index.is_constraint {
+            statements.push(format!("ALTER TABLE public.{table} DROP CONSTRAINT {} CASCADE;", index.name));
+        } else if is_in_the_way {
+            statements.push(format!("DROP INDEX public.{} CASCADE;", index.name));
+        }
+    }
+
+    // If the name belongs to something outside this table, leave that alone, and let Postgres choose another name.
+    let is_name_taken =
+        rows.iter().any(|row| row.relation == name) && !indexes_of(rows, table).any(|index| index.name == name);
+    let (index, constraint) =
+        if is_name_taken { Default::default() } else { (format!(" {name}"), format!(" CONSTRAINT {name}")) };
+    statements.push(match (unique_name, predicate) {
+        (_, Some(predicate)) => format!("CREATE UNIQUE INDEX{index} ON public.{table} ({columns}) WHERE {predicate};"),
+        (Some(_), None) => format!("ALTER TABLE public.{table} ADD{constraint} UNIQUE ({columns});"),
+        (None, None) => format!("ALTER TABLE public.{table} ADD{constraint} PRIMARY KEY ({columns});"),
+    });
+    statements.join(" ")
+}
+
+// Finds the tables whose row security applies to the database role. Sessions set `row_security = off`, so that role's
+// statements on them fail.
+
+/// Returns those of `tables` that are restricted, each with the role's quoted name. This takes no lock, and needs no
+/// right to read the catalogue.
+async fn read_restricted(pool: &Arc<Pool>, tables: &[&'static str]) -> Result<Vec<(String, String)>, StoreError> {
+    let sql = "SELECT name, quote_ident(current_user) FROM unnest($1::text[]) AS name \
+               WHERE row_security_active(to_regclass('public.' || name)::oid) ORDER BY name";
+    pool.read_catalog(|| sqlx::query_as(sql).bind(tables.to_vec())).await
+}
+
+/// Whether row security keeps the role from reading the schema's version.
+pub(in crate::store::postgres) async fn hides_version(pool: &Arc<Pool>) -> Result<bool, StoreError> {
+    Ok(!read_restricted(pool, &["_sqlx_migrations"]).await?.is_empty())
+}
+
+/// Fails with both remedies if any table is restricted.
+pub(in crate::store::postgres) async fn require_none(pool: &Arc<Pool>) -> Result<(), StoreError> {
+    let restricted = read_restricted(pool, &table_names()).await?;
+    let Some((first, role)) = restricted.first() else { return Ok(()) };
+
+    let disable = |(table, _): &(String, String)| format!("ALTER TABLE public.{table} DISABLE ROW LEVEL SECURITY;");
+    let statements: Vec<String> = restricted.iter().map(disable).collect();
+    Err(StoreError::Unusable(format!(
+        "the table {first} has row security ({} in all), which can hide records, such as a suspension. Either exempt \
+         this login, by running `ALTER ROLE {role} BYPASSRLS` as an administrator, or run this SQL as the schema's \
+         owner:\n{}",
+        restricted.len(),
+        statements.join("\n")
+    )))
 }

@@ -2,7 +2,6 @@
 //! other command gets its own transaction.
 
 mod statements;
-pub(super) mod suspension;
 pub(super) mod transaction;
 mod writer;
 

@@ -1,10 +1,11 @@
 //! Commits the few commands that need their own transaction: table changes, transfers, and hands that end as soon as
 //! they are dealt. If batching is turned off, all commands are committed this way.
 
-use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
+use sqlx::{AssertSqlSafe, Connection as _, PgConnection, query, query_as};
 
-use super::{statements, suspension};
+use super::statements;
 use crate::engine::PlayerId;
+use crate::store::interface::staff::{SuspensionCheck, SuspensionVerdict};
 use crate::store::interface::{Commit, Deal, Epoch, NewTransfer, StoreError, TableChange, encode_guests};
 use crate::store::postgres::error::Failure;
 use crate::store::postgres::link::options::begin_sql;
@@ -13,6 +14,7 @@ use crate::store::postgres::values::{to_i32, uuid};
 use crate::store::postgres::warnings::capture_warning;
 use crate::store::shared::batch::CommitResult;
 use crate::store::shared::locks::Subject;
+use crate::store::shared::staff::{ADD_PENDING, SELECT_SUSPENSION_STATE};
 use crate::telemetry::{Batch, Step, Wait};
 
 /// The maximum number of attempts for a transaction that keeps losing races with other sessions.
@@ -53,7 +55,7 @@ async fn try_commit(pool: &Pool, epoch: Epoch, commit: &Commit) -> Result<Commit
     let mut needed_row = Subject::of_commit(commit);
     let write = capture_warning(async {
         let mut transaction = session.conn.begin_with(AssertSqlSafe(begin)).await?;
-        if !suspension::is_commit_allowed(&mut transaction, commit, prepared).await? {
+        if !is_commit_allowed(&mut transaction, commit, prepared).await? {
             transaction.rollback().await?;
             return Ok(Err(StoreError::Suspended));
         }
@@ -231,4 +233,27 @@ pub(in crate::store::postgres) fn insert_transfer_query(epoch: Epoch, new_transf
         .bind(&new_transfer.record.hash.0[..])
         .bind(&new_transfer.record.bytes[..])
         .bind(kind.purpose().map(|purpose| purpose as i16))
+}
+
+// Keeps a player's commits from racing with that player's suspension, across all dealers. A commit that depends on the
+// player's suspension status takes a shared lock on the player, and a suspension takes an exclusive lock. As a result,
+// either the commit sees the suspension, or the suspension sees the player's new seat.
+
+const LOCK_PLAYER_SHARED: &str = "SELECT pg_advisory_xact_lock_shared(hashtext('razz_player'), hashtext($1))";
+pub(crate) const LOCK_PLAYER: &str = "SELECT pg_advisory_xact_lock(hashtext('razz_player'), hashtext($1))";
+
+/// Returns whether the player's suspension status allows `commit`. The caller must then write `commit` in the same
+/// transaction.
+async fn is_commit_allowed(conn: &mut PgConnection, commit: &Commit, prepared: bool) -> Result<bool, sqlx::Error> {
+    let Some(check) = SuspensionCheck::for_commit(commit) else { return Ok(true) };
+    let player = check.player.as_str();
+    query(LOCK_PLAYER_SHARED).bind(player).persistent(prepared).execute(&mut *conn).await?;
+    // Read the suspension in a separate statement. The locking statement took its snapshot before it waited for the
+    // lock, so it could miss a new suspension.
+    let standing = query_as(SELECT_SUSPENSION_STATE).bind(player).bind(check.wallet.as_str()).persistent(prepared);
+    let verdict = check.verdict(standing.fetch_all(&mut *conn).await?.pop());
+    if verdict == SuspensionVerdict::TournamentMove {
+        query(ADD_PENDING).bind(player).persistent(prepared).execute(conn).await?;
+    }
+    Ok(verdict != SuspensionVerdict::Forbidden)
 }

@@ -1,12 +1,11 @@
 //! Reports in SQLite. They are read on a separate connection, so commands do not wait for those reads.
 
-mod audit;
-
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use async_trait::async_trait;
 use serde_json::{Value, json};
+use sqlx::query::QueryAs;
 use sqlx::{AssertSqlSafe, SqliteConnection, query, query_as, raw_sql};
 
 use super::SqliteStore;
@@ -16,11 +15,13 @@ use crate::engine::{Currencies, Currency, Micros, PlayerId};
 use crate::evidence::Head;
 use crate::ledger::TableId;
 use crate::store::interface::StoreError;
+use crate::store::interface::audit::reports::{ReportAudit, StoredHand, StoredOpening, StoredSeat, StoredSum, SumId};
 use crate::store::interface::log::to_bigint;
 use crate::store::interface::reports::{
     Batch, Books, CountedBooks, Cursor, HandRow, OpeningRow, ReportStore, Scope, SeatRow, Selection, Slice, Stamp,
     Sums, TableRange, Totals, TotalsQuery, rows, saturating_i64,
 };
+use crate::store::shared::report_audit as audit;
 
 const HOLDINGS: &str = include_str!("holdings.sql");
 const ADD_HANDS: &str = "INSERT INTO report_hands (n, at, table_id, table_seq, currency, hand, number, facts) \
@@ -268,4 +269,30 @@ async fn delete_reports(conn: &mut SqliteConnection, generation: i64, version: i
         raw_sql(sql).execute(&mut *transaction).await?;
     }
     transaction.commit().await
+}
+
+#[async_trait]
+impl ReportAudit for SqliteStore {
+    async fn stored_sums(&self, after: &SumId, limit: u32) -> Result<(u64, Vec<StoredSum>), StoreError> {
+        let (sql, texts, numbers) = audit::sums_query(after);
+        let query = texts.into_iter().fold(query_as(sql), QueryAs::bind);
+        let query = numbers.into_iter().fold(query, QueryAs::bind).bind(limit);
+        Ok(audit::decode_sums(after, self.run_slow_read(query).await?))
+    }
+
+    async fn stored_openings(&self, first: i64, limit: u32) -> Result<Vec<StoredOpening>, StoreError> {
+        self.run_slow_read(query_as(audit::OPENINGS).bind(first).bind(limit)).await
+    }
+
+    async fn stored_hands(&self, first: i64, limit: u32) -> Result<Vec<StoredHand>, StoreError> {
+        let rows = self.run_slow_read(query_as(audit::HANDS).bind(first).bind(limit)).await?;
+        Ok(rows.into_iter().map(StoredHand::new).collect())
+    }
+
+    async fn stored_seats(&self, first: Option<&StoredSeat>, limit: u32) -> Result<Vec<StoredSeat>, StoreError> {
+        let (currency, player, index) = StoredSeat::page_key(first);
+        let query = query_as(audit::SEATS).bind(currency).bind(player).bind(index);
+        let rows = self.run_slow_read(query.bind(limit)).await?;
+        Ok(rows.into_iter().map(StoredSeat::new).collect())
+    }
 }

@@ -3,15 +3,12 @@
 //! SQLite stores each table's definition as it was written. Comparing that text covers types, collations, conflict
 //! clauses and generated columns. Missing triggers, extra tables and extra indexes of all rows are not reported.
 
-mod partial_indexes;
-
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use partial_indexes::PartialIndex;
 use sqlx::sqlite::SqliteConnectOptions;
-use sqlx::{ConnectOptions, Connection as _, query_as};
+use sqlx::{AssertSqlSafe, ConnectOptions, Connection as _, query_as};
 use tokio::sync::Mutex;
 
 use super::SqliteStore;
@@ -19,7 +16,7 @@ use super::error::to_store_error;
 use crate::store::interface::StoreError;
 use crate::store::interface::audit::schema::{MissingKey, SchemaAudit, SchemaComparison};
 use crate::store::shared::migrations;
-use crate::store::shared::schema::{describe_unknown_trigger, hash_definition};
+use crate::store::shared::schema::{describe_unknown_declaration, describe_unknown_trigger, hash_definition};
 
 /// Names are compared in lower case, because SQLite ignores their case.
 const SELECT_OBJECTS: &str =
@@ -120,7 +117,7 @@ async fn expected_catalog(version: i64) -> Result<Arc<Catalog>, sqlx::Error> {
     migrations::sqlite_migrator(&[]).run_direct(Some(version), &mut conn, false).await?;
     let objects = query_as(SELECT_OBJECTS).fetch_all(&mut conn).await?;
     let keys = query_as(SELECT_KEYS).fetch_all(&mut conn).await?;
-    let partial = query_as(partial_indexes::SELECT).fetch_all(&mut conn).await?;
+    let partial = query_as(SELECT).fetch_all(&mut conn).await?;
     conn.close().await?;
 
     let catalog = Arc::new(Catalog::from_rows(objects, keys, partial));
@@ -196,7 +193,7 @@ impl SqliteStore {
             let version = self.read_schema_version().await?;
             let objects = self.read_list_page(query_as(SELECT_OBJECTS)).await?;
             let keys = self.read_list_page(query_as(SELECT_KEYS)).await?;
-            let partial = self.read_list_page(query_as(partial_indexes::SELECT)).await?;
+            let partial = self.read_list_page(query_as(SELECT)).await?;
 
             // A newer dealer may have started and migrated the file in the meantime.
             if self.read_schema_version().await? == version {
@@ -227,7 +224,7 @@ impl SchemaAudit for SqliteStore {
         let mut comparison = SchemaComparison { differences, newer_objects: Vec::new() };
         comparison.add_missing_keys(find_missing_keys(&expected, &found));
         comparison.differences.extend(find_unknown_triggers(&expected, &found));
-        comparison.differences.extend(partial_indexes::find_unknown_conditions(&expected, &found));
+        comparison.differences.extend(find_unknown_conditions(&expected, &found));
         comparison.differences.extend(find_shadows(&found));
 
         // The encoding decides how text is sorted, and how it is cast to bytes. No other stored setting changes
@@ -244,11 +241,73 @@ impl SchemaAudit for SqliteStore {
     }
 
     async fn find_false_declarations(&self) -> Result<Vec<String>, StoreError> {
-        partial_indexes::find_extra_entries(self).await
+        find_extra_entries(self).await
     }
 
     async fn check_integrity(&self) -> Result<Vec<String>, StoreError> {
         let verdicts: Vec<(String,)> = self.run_slow_read(query_as(CHECK_INTEGRITY)).await?;
         Ok(verdicts.into_iter().map(|(verdict,)| verdict).filter(|verdict| verdict != "ok").collect())
     }
+}
+
+// Checks the partial indexes. `integrity_check` finds a row that such an index lacks, but not an entry that has no
+// row. A query that reads only the index would count that entry.
+
+/// Lists the table, the name and the definition of each partial index. The owner of the file can store several
+/// definitions under one name, and they are then joined.
+const SELECT: &str = "\
+    WITH ordinary AS MATERIALIZED (SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage > 0) \
+    SELECT lower(ordinary.name), list.name, \
+        (SELECT coalesce(group_concat(sql), '') FROM sqlite_schema WHERE name = list.name COLLATE NOCASE) \
+    FROM ordinary, pragma_index_list(ordinary.name) AS list WHERE list.partial ORDER BY 1, 2";
+
+struct PartialIndex {
+    pub table: String,
+    pub name: String,
+    pub definition: String,
+}
+
+impl PartialIndex {
+    /// Returns the condition of a migration's index that selects the same rows as this one.
+    fn find_condition<'a>(&self, expected: &'a Catalog) -> Option<&'a str> {
+        let known = expected.partial_indexes.iter().find(|known| {
+            known.table == self.table && extract_predicate(&known.definition) == extract_predicate(&self.definition)
+        })?;
+        known.definition.split_once("WHERE").map(|(_, condition)| condition)
+    }
+}
+
+/// Describes the partial indexes of the service's tables whose condition no migration has. Their entries cannot be
+/// checked, because the audit runs no SQL that it has read from the file.
+fn find_unknown_conditions(expected: &Catalog, found: &Catalog) -> Vec<String> {
+    let is_unknown = |index: &&PartialIndex| {
+        expected.tables().any(|table| table.name == index.table) && index.find_condition(expected).is_none()
+    };
+    let unknown = found.partial_indexes.iter().filter(is_unknown);
+    unknown.map(|index| describe_unknown_declaration(&index.table, "index", &index.name, &index.definition)).collect()
+}
+
+/// Describes the partial indexes that have more entries than rows.
+async fn find_extra_entries(store: &SqliteStore) -> Result<Vec<String>, StoreError> {
+    let (expected, found) = store.read_catalogs().await?;
+
+    let mut differences = Vec::new();
+    for index @ PartialIndex { table, name, .. } in &found.partial_indexes {
+        let Some(condition) = index.find_condition(&expected) else { continue };
+        // `dbstat` counts every entry. A query `INDEXED BY` the index would skip those that contradict its condition.
+        let sql = format!(
+            "SELECT ( \
+                 SELECT coalesce(sum(ncell), 0) FROM sqlite_schema AS listed CROSS JOIN dbstat('main', true) \
+                 WHERE listed.name = ? COLLATE NOCASE AND dbstat.name = listed.name \
+             ) - (SELECT count(*) FROM {table} NOT INDEXED WHERE {condition})"
+        );
+
+        if let [(extra @ 1..,)] = store.run_slow_read::<(i64,)>(query_as(AssertSqlSafe(sql)).bind(name)).await?[..] {
+            differences.push(format!(
+                "the index {name:?} of {table} has entries without a row, which only some queries see: {extra}. Repair \
+                 it with `REINDEX {table};`"
+            ));
+        }
+    }
+    Ok(differences)
 }

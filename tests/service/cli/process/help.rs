@@ -53,7 +53,7 @@ fn serve_help_is_grouped_and_concise() {
         let before_headings = help.lines().take_while(|line| *line != "Keys:");
         let ungrouped: Vec<_> =
             before_headings.filter_map(|it| it.strip_prefix("      --")?.split(' ').next()).collect();
-        assert_eq!(ungrouped, ["database", "listen", "config"], "add new options to src/cli/help/options.rs");
+        assert_eq!(ungrouped, ["database", "listen", "config"], "add new options to src/cli/help/mod.rs");
         assert_contains(&help, &["\nTLS:", "\nAuthentication:", "\nExamples:"]);
     }
 }

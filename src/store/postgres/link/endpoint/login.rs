@@ -6,11 +6,18 @@ use std::io;
 use postgres_protocol::authentication::md5_hash;
 use postgres_protocol::authentication::sasl::{ChannelBinding, SCRAM_SHA_256, SCRAM_SHA_256_PLUS, ScramSha256};
 use rustls_pki_types::CertificateDer;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use sha2::{Digest, Sha224, Sha256, Sha384, Sha512, Sha512_224, Sha512_256};
+use stringprep::{saslprep, tables};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use unicode_normalization::UnicodeNormalization;
+use x509_cert::der::{AnyRef, Decode, Tagged};
+use x509_cert::spki::AlgorithmIdentifierRef;
 
-use super::tunnel::Stream;
-use super::{binding, saslprep};
 use crate::network::postgres_url::Parameters;
+
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// The authentication methods that `require_auth` accepts.
 const METHODS: [&str; 7] = ["none", "password", "md5", "scram-sha-256", "gss", "sspi", "oauth"];
@@ -78,7 +85,7 @@ impl Login {
     /// Returns whether sqlx can respond to the server's challenges. sqlx is preferred because, unlike `ScramSha256`, it
     /// accepts any iteration count.
     fn can_driver_authenticate(&self) -> bool {
-        !self.requires_binding && saslprep::is_supported_by_driver(&self.role, &self.password)
+        !self.requires_binding && is_supported_by_driver(&self.role, &self.password)
     }
 
     /// Relays messages between sqlx and the server until the login is accepted or rejected. A rejection is forwarded to
@@ -161,7 +168,7 @@ impl Login {
         let offers = |mechanism: &str| offered.split(|byte| *byte == 0).any(|one| one == mechanism.as_bytes());
         let (mechanism, binding) = match (self.requires_binding, certificate) {
             (true, Some(certificate)) if offers(SCRAM_SHA_256_PLUS) => {
-                let hash = binding::certificate_hash(certificate).ok_or_else(|| login_error(NEEDS_HASH))?;
+                let hash = certificate_hash(certificate).ok_or_else(|| login_error(NEEDS_HASH))?;
                 (SCRAM_SHA_256_PLUS, ChannelBinding::tls_server_end_point(hash))
             }
             (true, _) => return Err(login_error(NEEDS_SCRAM)),
@@ -169,7 +176,7 @@ impl Login {
             _ => return Err(login_error("the server requires an unsupported login method, such as OAuth")),
         };
 
-        let scram = ScramSha256::new(&saslprep::scram_key(&self.password), binding);
+        let scram = ScramSha256::new(&scram_key(&self.password), binding);
         let length = u32::try_from(scram.message().len()).map_err(io::Error::other)?;
         write_message(
             server,
@@ -249,4 +256,106 @@ async fn write_message(to: &mut dyn Stream, kind: &[u8], body: &[u8]) -> io::Res
     let length = u32::try_from(body.len() + 4).map_err(io::Error::other)?;
     to.write_all(&[kind, &length.to_be_bytes(), body].concat()).await?;
     to.flush().await
+}
+
+// Channel binding, which ties a login to the server's certificate (`tls-server-end-point`, RFC 5929).
+//
+// A man in the middle has a different certificate, so the real server rejects any login that the attacker relays.
+
+const RSA: &str = "1.2.840.113549.1.1";
+const RSA_PSS: &str = "1.2.840.113549.1.1.10";
+const ECDSA: &str = "1.2.840.10045.4.3";
+const DSA: &str = "2.16.840.1.101.3.4.3";
+const HASH: &str = "2.16.840.1.101.3.4.2";
+const SHA1: &str = "1.3.14.3.2.26";
+
+/// The OIDs of algorithms whose weak hash function is replaced by SHA-256. In order, they are MD5-RSA, SHA1-RSA,
+/// SHA1-ECDSA, SHA1-DSA and plain SHA-1.
+const WEAK_ALGORITHMS: [&str; 5] =
+    ["1.2.840.113549.1.1.4", "1.2.840.113549.1.1.5", "1.2.840.10045.4.1", "1.2.840.10040.4.3", SHA1];
+
+/// Hashes a certificate with the hash function that its signature uses. Returns `None` if that function is unknown, or
+/// if the algorithm specifies none, as with Ed25519.
+fn certificate_hash(certificate: &[u8]) -> Option<Vec<u8>> {
+    let algorithm = signature_algorithm(certificate)?;
+    let algorithm =
+        if WEAK_ALGORITHMS.contains(&algorithm.as_str()) { (HASH, "1") } else { algorithm.rsplit_once('.')? };
+    Some(match algorithm {
+        (RSA, "14") | (ECDSA | DSA, "1") | (HASH, "4") => Sha224::digest(certificate).to_vec(),
+        (RSA, "11") | (ECDSA | DSA, "2") | (HASH, "1") => Sha256::digest(certificate).to_vec(),
+        (RSA, "12") | (ECDSA | DSA, "3") | (HASH, "2") => Sha384::digest(certificate).to_vec(),
+        (RSA, "13") | (ECDSA | DSA, "4") | (HASH, "3") => Sha512::digest(certificate).to_vec(),
+        (RSA, "15") | (HASH, "5") => Sha512_224::digest(certificate).to_vec(),
+        (RSA, "16") | (HASH, "6") => Sha512_256::digest(certificate).to_vec(),
+        _ => return None,
+    })
+}
+
+/// Returns the OID of the certificate's signature algorithm. For RSA-PSS, returns the OID of the hash function in its
+/// parameters (RFC 4055).
+fn signature_algorithm(certificate: &[u8]) -> Option<String> {
+    let fields = Vec::<AnyRef<'_>>::from_der(certificate).ok()?;
+    let signature: AlgorithmIdentifierRef<'_> = fields.get(1)?.decode_as().ok()?;
+    let identifier = signature.oid.to_string();
+    if identifier != RSA_PSS {
+        return Some(identifier);
+    }
+    let parameters: Vec<AnyRef<'_>> = signature.parameters?.decode_as().ok()?;
+    match parameters.first().filter(|first| first.tag().number().value() == 0) {
+        Some(hash) => Some(AlgorithmIdentifierRef::from_der(hash.value()).ok()?.oid.to_string()),
+        None => Some(SHA1.to_owned()),
+    }
+}
+
+// Normalises a password for SCRAM in the same way as Postgres. Unlike RFC 4013, Postgres checks for prohibited
+// characters before normalising. If it finds any, it uses the password unchanged.
+
+const HMAC_BLOCK_BYTES: usize = 64;
+
+const PROHIBITED_CHARACTERS: [fn(char) -> bool; 9] = [
+    tables::ascii_control_character,
+    tables::non_ascii_control_character,
+    tables::private_use,
+    tables::non_character_code_point,
+    tables::inappropriate_for_plain_text,
+    tables::inappropriate_for_canonical_representation,
+    tables::change_display_properties_or_deprecated,
+    tables::tagging_character,
+    tables::unassigned_code_point,
+];
+
+/// Returns whether the SCRAM implementation in sqlx can log in with these credentials. Unlike Postgres, sqlx normalises
+/// both the password and the role name by RFC 4013. sqlx also does not escape commas in the role name.
+pub(super) fn is_supported_by_driver(role: &str, password: &[u8]) -> bool {
+    let by_driver = str::from_utf8(password).ok().and_then(|password| saslprep(password).ok());
+    by_driver.is_some_and(|by_driver| by_driver.as_bytes() == normalise_password(password))
+        && saslprep(&format!("n={role}")).is_ok_and(|role| !role.contains(','))
+}
+
+/// Returns the password to pass to `ScramSha256`, padded with zeros to one HMAC block. `ScramSha256` normalises a
+/// password by RFC 4013 unless it contains a zero byte. A password longer than a block is hashed first. Neither hashing
+/// nor padding changes the HMAC key, because HMAC treats its key in the same way.
+fn scram_key(password: &[u8]) -> Vec<u8> {
+    let mut key = normalise_password(password);
+    if key.len() > HMAC_BLOCK_BYTES {
+        key = Sha256::digest(&key).to_vec();
+    }
+    key.resize(HMAC_BLOCK_BYTES, 0);
+    key
+}
+
+fn normalise_password(password: &[u8]) -> Vec<u8> {
+    let Ok(text) = str::from_utf8(password) else { return password.to_vec() };
+    let text = text.replace(tables::non_ascii_space_character, " ").replace(tables::commonly_mapped_to_nothing, "");
+    let is_right_to_left = text.starts_with(tables::bidi_r_or_al)
+        && text.ends_with(tables::bidi_r_or_al)
+        && !text.contains(tables::bidi_l);
+    let mixes_directions = text.contains(tables::bidi_r_or_al) && !is_right_to_left;
+    if text.is_empty()
+        || mixes_directions
+        || PROHIBITED_CHARACTERS.into_iter().any(|forbidden| text.contains(forbidden))
+    {
+        return password.to_vec();
+    }
+    text.nfkc().collect::<String>().into_bytes()
 }

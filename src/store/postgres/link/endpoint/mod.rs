@@ -1,11 +1,8 @@
 //! Connects to one server as libpq would with the same URL, except for the default `sslmode`.
 
 mod address;
-mod binding;
 mod credentials;
-mod fallback;
 mod login;
-mod saslprep;
 mod tls;
 mod tunnel;
 
@@ -97,8 +94,8 @@ impl Endpoint {
     ) -> Result<T, ConnectError> {
         let open = |ip| Box::pin(self.open_with_fallback(self.options(workload), ip, &connect));
         let address = &self.sources.address;
-        let addresses = async { if address.is_socket() { Vec::new() } else { fallback::resolve(&address.host).await } };
-        let opened = fallback::connect_to_any_address(open(None), addresses, |ip| open(Some(ip)), self.fallback_delay);
+        let addresses = async { if address.is_socket() { Vec::new() } else { address::resolve(&address.host).await } };
+        let opened = address::connect_to_any_address(open(None), addresses, |ip| open(Some(ip)), self.fallback_delay);
 
         let opened = tokio::time::timeout(self.connect_timeout.unwrap_or(Duration::MAX), Box::pin(opened)).await;
         let opened = opened.map_err(|_| ConnectError::unanswered(Some("no response within connect_timeout")))?;

@@ -11,12 +11,12 @@ use std::time::Duration;
 use rustls_pki_types::{CertificateDer, ServerName};
 use socket2::{SockRef, TcpKeepalive};
 use sqlx::postgres::{PgConnectOptions, PgSslMode};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::address::Address;
-use super::login::Login;
+use super::login::{Login, Stream};
 use super::tls::TlsSettings;
 use crate::network::postgres_url::Parameters;
 use crate::os::{self, LocalListener};
@@ -29,10 +29,6 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 const SOCKET_OPTIONS: [&str; 5] =
     ["keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout"];
-
-pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// The settings for opening tunnels to one server.
 pub(super) struct Tunnel {
