@@ -19,7 +19,7 @@ use tokio_rustls::rustls::{AlertDescription, CertificateError, ClientConfig, Err
 use tonic::{Code, Status};
 
 use super::address::AcceptAnyCertificate;
-use super::{Address, Client, FailedCall, Tls, reason};
+use super::{Address, Client, FailedCall, Reason, Tls};
 use crate::network::trust::crypto_provider;
 use crate::pb;
 
@@ -56,7 +56,7 @@ impl Diagnosis {
 /// Converts `error` to a `FailedCall` if it is a failed call or connection attempt.
 pub(crate) fn as_failed_call(error: &(dyn Error + 'static)) -> Option<FailedCall> {
     if error.is::<tonic::transport::Error>() {
-        return Some(FailedCall::new("NO_ANSWER", true, &error.to_string()));
+        return Some(FailedCall::new(Reason::NoAnswer, true, &error.to_string()));
     }
     error.downcast_ref::<Status>().cloned().map(FailedCall::from).or_else(|| error.downcast_ref().cloned())
 }
@@ -134,7 +134,7 @@ async fn ping_dealer(address: Address) -> anyhow::Result<()> {
     let Err(status) = client.server.get_server_info(pb::GetServerInfoRequest {}).await else { return Ok(()) };
     let is_from_proxy = status.source().is_none() && matches!(status.code(), Code::Unavailable | Code::Unauthenticated);
     let is_grpc = status.metadata().get("content-type").is_some_and(|kind| kind == "application/grpc");
-    if is_from_proxy || is_grpc || !reason(&status).is_empty() { Ok(()) } else { Err(status.into()) }
+    if is_from_proxy || is_grpc || Reason::stated_in(&status) != Reason::None { Ok(()) } else { Err(status.into()) }
 }
 
 /// Returns whether `host` is a Postgres server. Fails only if the connection cannot be established.

@@ -2,30 +2,122 @@
 
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::fmt;
 use std::time::Duration;
 
 use tonic::{Code, Status};
 use tonic_types::{FieldViolation, StatusExt};
 
 use super::Address;
+use crate::pb::ErrorReason;
 
 /// The metadata key that marks the status of a connection that was lost during a call.
 const CONNECTION_LOST: &str = "razz-connection-lost";
 
-/// Returns the name of the status's `razz.dealer.v1.ErrorReason` without its prefix, or an empty string if the status
-/// has no reason.
-pub fn reason(status: &Status) -> String {
-    status.get_details_error_info().map_or_default(|info| info.reason)
+/// Why a call failed. It is displayed as the API writes it, such as `TABLE_FULL`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum Reason {
+    /// The dealer has stated this reason.
+    Stated(ErrorReason),
+    /// A newer dealer has stated a reason that this release does not know.
+    Newer(String),
+    /// The connection has failed.
+    NoAnswer,
+    /// No response has arrived in time.
+    DeadlineExceeded,
+    /// The status has only this code, as that of a proxy does.
+    Code(Code),
+    /// The error has no reason, as when this program has made it.
+    #[default]
+    None,
+}
+
+impl Reason {
+    /// Returns the reason that a dealer has stated in `status`, or [`Reason::None`].
+    pub fn stated_in(status: &Status) -> Reason {
+        status.get_details_error_info().map_or_default(|info| Reason::from_name(info.reason))
+    }
+
+    fn from_name(name: String) -> Reason {
+        ErrorReason::from_name(&name).map_or(Reason::Newer(name), Reason::Stated)
+    }
+
+    /// Returns the dealer's reason, or `Unspecified` if it has stated none that this release knows.
+    pub const fn stated(&self) -> ErrorReason {
+        if let Reason::Stated(reason) = self { *reason } else { ErrorReason::Unspecified }
+    }
+}
+
+impl PartialEq<ErrorReason> for Reason {
+    fn eq(&self, other: &ErrorReason) -> bool {
+        *self == Reason::Stated(*other)
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Reason::Stated(reason) => f.write_str(reason.name()),
+            Reason::Newer(name) => f.write_str(name),
+            Reason::NoAnswer => f.write_str("NO_ANSWER"),
+            Reason::DeadlineExceeded => f.write_str("DEADLINE_EXCEEDED"),
+            Reason::Code(code) => write!(f, "{code:?}"),
+            Reason::None => Ok(()),
+        }
+    }
+}
+
+/// The error of a call that was rejected or got no response.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{reason}: {message}")]
+pub struct FailedCall {
+    /// Why the call failed.
+    pub reason: Reason,
+    /// Whether a retry may succeed, at this dealer or another. The request takes effect at most once, however often it
+    /// is sent.
+    pub again: bool,
+    /// The error message from the dealer or the transport.
+    pub message: String,
+    /// The error's metadata, such as `balance`. `error_reason.proto` lists the keys for each reason.
+    pub facts: BTreeMap<String, String>,
+}
+
+impl FailedCall {
+    pub(crate) fn new(reason: Reason, again: bool, message: &str) -> FailedCall {
+        FailedCall { reason, again, message: message.to_owned(), facts: BTreeMap::new() }
+    }
+
+    /// Returns the metadata value whose key is `fact`, parsed as an integer.
+    pub fn number(&self, fact: &str) -> Option<i64> {
+        self.facts.get(fact)?.parse().ok()
+    }
+}
+
+impl From<Status> for FailedCall {
+    fn from(status: Status) -> FailedCall {
+        let failed = |reason, again| FailedCall::new(reason, again, status.message());
+        match (status.get_details_error_info(), status.code()) {
+            (_, Code::DeadlineExceeded) => failed(Reason::DeadlineExceeded, true),
+            // A status with a reason comes from the dealer itself.
+            (Some(info), code) => {
+                let again = matches!(code, Code::Unavailable | Code::ResourceExhausted);
+                FailedCall {
+                    facts: info.metadata.into_iter().collect(),
+                    ..failed(Reason::from_name(info.reason), again)
+                }
+            }
+            // tonic reports lost connections and its own timeouts with these codes.
+            (None, Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled) => {
+                failed(Reason::NoAnswer, true)
+            }
+            (None, code) => failed(Reason::Code(code), false),
+        }
+    }
 }
 
 /// Returns the status message if `error` is a gRPC status.
 pub fn status_message(error: &(dyn Error + 'static)) -> Option<String> {
     error.downcast_ref::<Status>().map(|status| status.message().to_owned())
-}
-
-/// Returns the value of `name` in the status's `ErrorInfo` metadata.
-pub fn error_info_value(status: &Status, name: &str) -> Option<String> {
-    status.get_details_error_info()?.metadata.get(name).cloned()
 }
 
 /// Returns whether `error` means that the dealer is unreachable or overloaded, or that the connection was lost during a
@@ -91,8 +183,7 @@ pub(crate) enum ProblemKind {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Problem {
     pub kind: ProblemKind,
-    /// The name of an `ErrorReason`, or empty if the status has none.
-    pub reason: String,
+    pub reason: Reason,
     /// The error message, for display only. Base decisions on `reason` and `metadata`.
     pub message: String,
     /// The metadata of the `ErrorInfo`.
@@ -121,7 +212,7 @@ impl Problem {
     pub fn new(kind: ProblemKind, message: impl Into<String>) -> Problem {
         Problem {
             kind,
-            reason: String::new(),
+            reason: Reason::None,
             message: message.into(),
             metadata: BTreeMap::new(),
             fields: Vec::new(),
@@ -157,10 +248,10 @@ impl From<Status> for Problem {
         };
 
         let violations = status.get_details_bad_request().map_or_default(|bad| bad.field_violations);
-        let (reason, metadata) = status.get_details_error_info().map_or_default(|info| (info.reason, info.metadata));
+        let metadata = status.get_details_error_info().map_or_default(|info| info.metadata);
 
         Problem {
-            reason,
+            reason: Reason::stated_in(&status),
             metadata: metadata.into_iter().collect(),
             fields: violations.into_iter().map(InvalidField::from).collect(),
             retry_after: status.get_details_retry_info().and_then(|info| info.retry_delay),
@@ -169,49 +260,27 @@ impl From<Status> for Problem {
     }
 }
 
-/// The error of a call that was rejected or got no response.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{reason}: {message}")]
-pub struct FailedCall {
-    /// The name of a `razz.dealer.v1.ErrorReason` without its prefix. If the status has no reason, this is `NO_ANSWER`,
-    /// `DEADLINE_EXCEEDED` or the name of the gRPC code.
-    pub reason: String,
-    /// Whether a retry may succeed, at this dealer or another. The request takes effect at most once, however often it
-    /// is sent.
-    pub again: bool,
-    /// The error message from the dealer or the transport.
-    pub message: String,
-    /// The error's metadata, such as `balance`. `error_reason.proto` lists the keys for each reason.
-    pub facts: BTreeMap<String, String>,
-}
+#[cfg(test)]
+mod tests {
+    use tonic_types::ErrorDetails;
 
-pub(super) const DEADLINE_EXCEEDED: &str = "DEADLINE_EXCEEDED";
+    use super::*;
 
-impl FailedCall {
-    pub(crate) fn new(reason: &str, again: bool, message: &str) -> FailedCall {
-        FailedCall { reason: reason.to_owned(), again, message: message.to_owned(), facts: BTreeMap::new() }
-    }
+    #[test]
+    fn failed_call_has_a_typed_reason_with_the_name_that_users_see() {
+        let stating = |name| Status::with_error_details(Code::Aborted, "", ErrorDetails::with_error_info(name, "", []));
+        let cases = [
+            (stating("TABLE_FULL"), Reason::Stated(ErrorReason::TableFull), "TABLE_FULL"),
+            (stating("FROM_THE_FUTURE"), Reason::Newer("FROM_THE_FUTURE".to_owned()), "FROM_THE_FUTURE"),
+            (Status::deadline_exceeded(""), Reason::DeadlineExceeded, "DEADLINE_EXCEEDED"),
+            (Status::unavailable(""), Reason::NoAnswer, "NO_ANSWER"),
+            (Status::unimplemented(""), Reason::Code(Code::Unimplemented), "Unimplemented"),
+        ];
 
-    /// Returns the metadata value whose key is `fact`, parsed as an integer.
-    pub fn number(&self, fact: &str) -> Option<i64> {
-        self.facts.get(fact)?.parse().ok()
-    }
-}
+        for (status, reason, name) in cases {
+            let failed = FailedCall::from(status);
 
-impl From<Status> for FailedCall {
-    fn from(status: Status) -> FailedCall {
-        let failed = |reason: &str, again| FailedCall::new(reason, again, status.message());
-        match (reason(&status), status.code()) {
-            (_, Code::DeadlineExceeded) => failed(DEADLINE_EXCEEDED, true),
-            // A status with a reason comes from the dealer itself.
-            (reason, code) if !reason.is_empty() => {
-                let facts = status.get_details_error_info().map(|info| info.metadata.into_iter().collect());
-                let again = matches!(code, Code::Unavailable | Code::ResourceExhausted);
-                FailedCall { facts: facts.unwrap_or_default(), ..failed(&reason, again) }
-            }
-            // tonic reports lost connections and its own timeouts with these codes.
-            (_, Code::Unavailable | Code::Unknown | Code::Internal | Code::Cancelled) => failed("NO_ANSWER", true),
-            (_, code) => failed(&format!("{code:?}"), false),
+            assert_eq!((&failed.reason, failed.reason.to_string().as_str()), (&reason, name));
         }
     }
 }

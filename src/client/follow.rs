@@ -8,7 +8,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstCodec;
 
-use super::{Client, FailedCall};
+use super::{Client, FailedCall, Reason};
 use crate::pb;
 
 /// The delay before the first attempt to resume. It doubles after each failure, up to `MAX_BACKOFF`.
@@ -149,11 +149,11 @@ async fn forward_updates<T: TableUpdate>(
                 // If the receiver has been dropped, the task in `spawn_follower` cancels this future.
                 let _ = sender.send(Ok(update)).await;
             }
-            Ok(None) => return FailedCall::new("NO_ANSWER", true, "the service has ended the stream"),
+            Ok(None) => return FailedCall::new(Reason::NoAnswer, true, "the service has ended the stream"),
             Err(status) => {
                 let failed = FailedCall::from(status);
                 // The stream ends when its token expires. Retry, because the token may have been renewed.
-                return FailedCall { again: failed.again || failed.reason == "NOT_AUTHENTICATED", ..failed };
+                return FailedCall { again: failed.again || failed.reason == ErrorReason::NotAuthenticated, ..failed };
             }
         }
     }

@@ -30,10 +30,10 @@ pub(crate) use internal::*;
 pub(crate) use pool::{Lease, Pool};
 pub(crate) use request::SuccessfulCall;
 use tokio::io::DuplexStream;
-pub(crate) use tonic::Status;
 use tonic::client::Grpc;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
+pub(crate) use tonic::{Code, Status};
 
 use crate::pb::audit_service_client::AuditServiceClient;
 use crate::pb::dealer_service_client::DealerServiceClient;
@@ -49,7 +49,7 @@ use crate::pb::watch_service_client::WatchServiceClient;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
-    pub use super::errors::{error_info_value, reason};
+    pub use super::errors::Reason;
     pub use super::follow::follow;
     pub use super::health::{Health, check_health};
     pub use super::request::Request;

@@ -9,6 +9,7 @@ use super::http::{self, Response};
 use super::verify;
 use crate::client::{Problem, ProblemKind};
 use crate::identity::Role;
+use crate::pb::ErrorReason;
 use crate::text;
 
 /// The success notices, keyed by the `done` parameter that a form sets when it redirects to its result.
@@ -157,7 +158,9 @@ pub(super) fn render_error_page(page: Option<&PageContext>, problem: &Problem, m
 /// The usual message for damaged records points to the audit, from which these visitors have probably come.
 fn is_damage_for_auditor(page: Option<&PageContext>, problem: &Problem) -> bool {
     let has_own_advice = ["missingMonth", "committed"].iter().any(|key| problem.metadata_value(key).is_some());
-    problem.reason == "RECORD_DAMAGED" && !has_own_advice && page.is_some_and(|page| page.may_call("Reconcile"))
+    problem.reason == ErrorReason::RecordDamaged
+        && !has_own_advice
+        && page.is_some_and(|page| page.may_call("Reconcile"))
 }
 
 fn render_damage(problem: &Problem) -> Html {

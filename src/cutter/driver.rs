@@ -19,7 +19,7 @@ use crate::world::World;
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(45);
 /// The error reasons after which a stream must restart without its resume token. Restarting loses no hand, because a
 /// resumed stream would also show only the latest hand.
-const UNRESUMABLE_REASONS: [&str; 2] = ["RESUME_TOKEN_INVALID", "HAND_ARCHIVED"];
+const UNRESUMABLE_REASONS: [ErrorReason; 2] = [ErrorReason::ResumeTokenInvalid, ErrorReason::HandArchived];
 /// The timeout for each attempt of a call.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The delay before the first retry. It doubles after each failure, up to `MAX_BACKOFF`.
@@ -110,7 +110,7 @@ impl<'a> TableStream<'a> {
                     return Ok(message);
                 }
                 Err(lost) if lost.again => self.mark_disconnected(lost.message, on_notice),
-                Err(refused) if self.has_resume_token && UNRESUMABLE_REASONS.contains(&refused.reason.as_str()) => {
+                Err(refused) if self.has_resume_token && UNRESUMABLE_REASONS.contains(&refused.reason.stated()) => {
                     self.restart();
                 }
                 Err(refused) => return Err(refused.into()),
@@ -152,7 +152,9 @@ async fn send_with_retries(mut client: Client, call: CutterCall, ids: [String; 3
             Ok(Ok(())) => return None,
             // Retry after an authentication error, because an expired token may be renewed soon. For other rejections,
             // report only the error reason, because the error message could contain the cut.
-            Ok(Err(failed)) if !failed.again && failed.reason != "NOT_AUTHENTICATED" => break failed.reason,
+            Ok(Err(failed)) if !failed.again && failed.reason != ErrorReason::NotAuthenticated => {
+                break failed.reason.to_string();
+            }
             _ => sleep(backoff).await,
         }
         backoff = MAX_BACKOFF.min(backoff * 2);

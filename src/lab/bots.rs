@@ -20,20 +20,20 @@ const BOT_IDS: [&str; 8] =
 const BREAK_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Error reasons that just mean that another caller changed the table first. The bots ignore them, because the next
 /// table update shows the new state.
-const LOST_RACE_REASONS: [&str; 13] = [
-    "ALREADY_SEATED",
-    "HAND_ALREADY_DEALT",
-    "HAND_CHANGED",
-    "HAND_IN_PROGRESS",
-    "HAND_NUMBER_WRONG",
-    "HAND_PLAYED_OUT",
-    "HAND_SETTLED",
-    "HAND_VOIDED",
-    "NOT_ENOUGH_PLAYERS",
-    "NOT_SEATED",
-    "NOT_YOUR_TURN",
-    "TABLE_FULL",
-    "TABLE_CLOSED",
+const LOST_RACE_REASONS: [ErrorReason; 13] = [
+    ErrorReason::AlreadySeated,
+    ErrorReason::HandAlreadyDealt,
+    ErrorReason::HandChanged,
+    ErrorReason::HandInProgress,
+    ErrorReason::HandNumberWrong,
+    ErrorReason::HandPlayedOut,
+    ErrorReason::HandSettled,
+    ErrorReason::HandVoided,
+    ErrorReason::NotEnoughPlayers,
+    ErrorReason::NotSeated,
+    ErrorReason::NotYourTurn,
+    ErrorReason::TableFull,
+    ErrorReason::TableClosed,
 ];
 
 pub(crate) fn is_bot(player: &str) -> bool {
@@ -244,13 +244,13 @@ fn default_buy_in(table: &pb::Table) -> i64 {
 
 /// Whether a call failed because of a tournament break, or because play was stopped after the last table update.
 fn is_play_suspended(failed: &FailedCall) -> bool {
-    matches!(&*failed.reason, "TOURNAMENT_PAUSED" | "PLAY_STOPPED")
+    matches!(failed.reason.stated(), ErrorReason::TournamentPaused | ErrorReason::PlayStopped)
 }
 
 /// Returns the error of a failed call, unless the call only lost a race with another caller.
 fn ignore_lost_race(result: Result<SuccessfulCall, FailedCall>) -> Result<(), FailedCall> {
     match result {
-        Err(failed) if !LOST_RACE_REASONS.contains(&failed.reason.as_str()) => Err(failed),
+        Err(failed) if !LOST_RACE_REASONS.contains(&failed.reason.stated()) => Err(failed),
         _ => Ok(()),
     }
 }
@@ -393,8 +393,8 @@ impl RetryingClient {
                 done => return done,
             };
 
-            match (failed.reason.as_str(), failed.number("balance"), failed.number("min")) {
-                ("BALANCE_TOO_LOW", Some(balance), _) if balance < amount => {
+            match (failed.reason.stated(), failed.number("balance"), failed.number("min")) {
+                (ErrorReason::BalanceTooLow, Some(balance), _) if balance < amount => {
                     let player_id = player.to_owned();
                     let request_id = self.next_request_id();
                     let deposit = pb::DepositRequest {
@@ -407,7 +407,7 @@ impl RetryingClient {
                     self.send(&Request::Deposit(deposit)).await?;
                 }
                 // A player who returns soon after leaving must bring at least the chips that they left with.
-                ("BUY_IN_OUT_OF_RANGE", _, Some(min)) if min > amount => amount = min,
+                (ErrorReason::BuyInOutOfRange, _, Some(min)) if min > amount => amount = min,
                 _ => return Err(failed),
             }
         }

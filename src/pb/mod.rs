@@ -4,6 +4,7 @@
 
 mod codes;
 mod cut;
+mod reasons;
 mod settings;
 pub(crate) mod terms;
 

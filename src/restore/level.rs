@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
 use super::{Output, new_request_id};
-use crate::client::FailedCall;
+use crate::client::{FailedCall, Reason};
 use crate::grpc::{JsonMembers, StaffClient};
 use crate::pb;
 
@@ -77,7 +77,7 @@ impl SetLevel {
             table_id: table.table_id.clone(),
             settings: Some(pb::TableSettings { tournament, ..Default::default() }),
             update_mask: Some(prost_types::FieldMask { paths: vec!["tournament.levels".to_owned()] }),
-            request_id: new_request_id().map_err(|error| FailedCall::new("", true, &error.to_string()))?,
+            request_id: new_request_id().map_err(|error| FailedCall::new(Reason::None, true, &error.to_string()))?,
             sit_players_out: false,
         })
     }
@@ -85,7 +85,7 @@ impl SetLevel {
 
 /// The API has no reason for a rejection that is made here.
 fn rejection(message: &str) -> FailedCall {
-    FailedCall::new("", false, message)
+    FailedCall::new(Reason::None, false, message)
 }
 
 /// Returns how long the tournament's clock ran until it stopped, or `None` if it is running.

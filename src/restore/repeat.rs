@@ -12,6 +12,7 @@ use crate::client::FailedCall;
 use crate::grpc::{Call, StaffClient};
 use crate::ledger::HOUSE;
 use crate::pb;
+use crate::pb::ErrorReason;
 use crate::sha256::sha256;
 use crate::store::restore_lock::RestoreLock;
 use crate::text::{escape_json, escape_line};
@@ -120,24 +121,27 @@ async fn apply(client: &StaffClient, action: &Action, out: &dyn Output) -> Resul
     };
 
     // A listed change may have become needless, as when a repeated suspension has freed the seat.
-    let is_needless = |reason: &str| match call {
-        Call::LeaveSeat(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == "NOT_SEATED",
-        Call::SetCardKey(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == "NOT_SEATED",
-        Call::UpdateTable(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == "TABLE_CLOSED",
+    let is_needless = |reason: ErrorReason| match call {
+        Call::LeaveSeat(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == ErrorReason::NotSeated,
+        Call::SetCardKey(request) => request.request_id.starts_with(LISTED_PREFIX) && reason == ErrorReason::NotSeated,
+        Call::UpdateTable(request) => {
+            request.request_id.starts_with(LISTED_PREFIX) && reason == ErrorReason::TableClosed
+        }
         _ => false,
     };
     match client.send(call.clone()).await.map_err(FailedCall::from) {
-        Err(failure) if is_needless(&failure.reason) => Ok(()),
+        Err(failure) if is_needless(failure.reason.stated()) => Ok(()),
         result => result,
     }
 }
 
 async fn report_rejection(client: &StaffClient, line: &Line, failure: &FailedCall, out: &dyn Output) {
-    let parts = [line.name(), &failure.reason, &failure.message].into_iter().filter(|part| !part.is_empty());
+    let reason = failure.reason.to_string();
+    let parts = [line.name(), &reason, &failure.message].into_iter().filter(|part| !part.is_empty());
     say!(out, "line {}: {}", line.number, escape_line(&parts.collect::<Vec<_>>().join(": ")));
 
     let Action::Call(call) = &line.action else { return };
-    match advise_on_rejection(client, call, &failure.reason).await {
+    match advise_on_rejection(client, call, failure.reason.stated()).await {
         Ok(Some(advice)) => advice.print(out, line.number),
         Ok(None) => {}
         Err(error) => say!(out, "line {}: The correction is unknown: {}", line.number, escape_line(&error.message)),
@@ -173,38 +177,42 @@ impl Advice {
     }
 }
 
-async fn advise_on_rejection(client: &StaffClient, call: &Call, reason: &str) -> Result<Option<Advice>, FailedCall> {
+async fn advise_on_rejection(
+    client: &StaffClient,
+    call: &Call,
+    reason: ErrorReason,
+) -> Result<Option<Advice>, FailedCall> {
     let (chips, advice) = match (reason, call) {
-        ("BALANCE_TOO_LOW", Call::Withdraw(request)) => {
+        (ErrorReason::BalanceTooLow, Call::Withdraw(request)) => {
             let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
             let advice = advise_on_withdrawal(request, &chips);
             (chips, advice)
         }
-        ("BALANCE_TOO_LOW", Call::SeizeChips(request)) => {
+        (ErrorReason::BalanceTooLow, Call::SeizeChips(request)) => {
             let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
             let advice = advise_on_seizure(&chips);
             (chips, advice)
         }
-        ("BALANCE_TOO_LOW", Call::PayFromHouse(_)) => return Ok(Some(Advice::new(FUND_THE_HOUSE))),
-        ("BALANCE_TOO_LOW", Call::PayIntoPool(request)) if request.player_id == HOUSE => {
+        (ErrorReason::BalanceTooLow, Call::PayFromHouse(_)) => return Ok(Some(Advice::new(FUND_THE_HOUSE))),
+        (ErrorReason::BalanceTooLow, Call::PayIntoPool(request)) if request.player_id == HOUSE => {
             return Ok(Some(Advice::new(FUND_THE_HOUSE)));
         }
-        ("BALANCE_TOO_LOW", Call::PayIntoPool(request)) => {
+        (ErrorReason::BalanceTooLow, Call::PayIntoPool(request)) => {
             let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
             let advice = advise_on_debit(&**request, (&request.player_id, &request.currency), request.amount, &chips);
             (chips, advice)
         }
-        ("BALANCE_TOO_LOW", Call::PayToHouse(request)) => {
+        (ErrorReason::BalanceTooLow, Call::PayToHouse(request)) => {
             let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
             let advice = advise_on_debit(&**request, (&request.player_id, &request.currency), request.amount, &chips);
             (chips, advice)
         }
-        ("BALANCE_TOO_LOW", Call::PayFromPool(_)) => {
+        (ErrorReason::BalanceTooLow, Call::PayFromPool(_)) => {
             let text = "The prize pool lacks an entry or a guarantee. If you have deleted one, put it back, or insert \
                         a PayIntoPool with a guarantee of the house before this line.";
             return Ok(Some(Advice::new(text)));
         }
-        ("STILL_IN_HAND", Call::LeaveSeat(request)) => {
+        (ErrorReason::StillInHand, Call::LeaveSeat(request)) => {
             return Ok(client.read_table(&request.table_id).await?.hand.as_ref().map(advise_on_open_hand));
         }
         _ => return Ok(None),

@@ -47,3 +47,13 @@ pub fn assert_error_in(status: &Status, expected: &[&str]) {
     let found = describe_error(status);
     assert!(expected.contains(&found.as_str()), "expected one of {expected:?}, but got {found}: {}", status.message());
 }
+
+/// Returns the name of the status's reason, or an empty string if it has none.
+pub fn reason(status: &Status) -> String {
+    status.get_details_error_info().map_or_default(|info| info.reason)
+}
+
+/// Returns the value of `name` in the status's `ErrorInfo` metadata.
+pub fn error_info_value(status: &Status, name: &str) -> Option<String> {
+    status.get_details_error_info()?.metadata.get(name).cloned()
+}

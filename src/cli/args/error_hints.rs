@@ -5,9 +5,10 @@ use std::cell::RefCell;
 use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
-use crate::client::{Address, Diagnosis, Tls, as_failed_call, diagnose, is_connection_loss};
+use crate::client::{Address, Code, Diagnosis, Tls, as_failed_call, diagnose, is_connection_loss};
 use crate::network::trust::SIGNATURE_ADVICE;
 use crate::os::input;
+use crate::pb::ErrorReason;
 use crate::text::escape_line;
 
 const PORT_HINT: &str = "give --connect the address of the dealer's --listen (port 50051 by default)";
@@ -54,21 +55,25 @@ pub(in crate::cli) async fn add_hint(error: anyhow::Error) -> anyhow::Error {
     let Some((target, failed)) = target.zip(error.chain().find_map(as_failed_call)) else { return error };
 
     let cause = failed.facts.get("cause").map(String::as_str);
-    let message = match failed.reason.as_str() {
-        "NOT_AUTHENTICATED" => target.format_message(&target.credentials_hint(cause, &failed.message)),
-        "NOT_ALLOWED" if cause == Some("ROLE_MISSING") => {
+    let message = match failed.reason {
+        Reason::Stated(ErrorReason::NotAuthenticated) => {
+            target.format_message(&target.credentials_hint(cause, &failed.message))
+        }
+        Reason::Stated(ErrorReason::NotAllowed) if cause == Some("ROLE_MISSING") => {
             format!(
                 "{}: give --token-file a token with a suitable role, {TOKEN_SOURCE_HINT}",
                 format_error_chain(&error)
             )
         }
         // gRPC maps the HTTP statuses 404 and 403 to `Unimplemented` and `PermissionDenied`.
-        "NO_ANSWER" | "Unimplemented" | "PermissionDenied" => match diagnose(&target.address, &target.tls).await {
-            // Keep the original error: the command may have been executed, so do not imply that it never connected.
-            Some((Diagnosis::NotListening, _)) if error.chain().any(is_connection_loss) => return error,
-            Some((diagnosis, _)) => target.format_message(&target.connection_hint(&diagnosis)),
-            None => return error,
-        },
+        Reason::NoAnswer | Reason::Code(Code::Unimplemented | Code::PermissionDenied) => {
+            match diagnose(&target.address, &target.tls).await {
+                // Keep the original error: the command may have been executed, so do not imply that it never connected.
+                Some((Diagnosis::NotListening, _)) if error.chain().any(is_connection_loss) => return error,
+                Some((diagnosis, _)) => target.format_message(&target.connection_hint(&diagnosis)),
+                None => return error,
+            }
+        }
         _ => return error,
     };
     replace_error_message(&error, message)

@@ -6,12 +6,13 @@ use anyhow::Context;
 
 use crate::cli::args::database::postgres_settings;
 use crate::cli::output::warn;
-use crate::client::{Address, Call, Client, FailedCall, Pager};
+use crate::client::{Address, Call, Client, FailedCall, Pager, Reason};
 use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::bots::is_bot;
 use crate::lab::load::is_load_player;
 use crate::ledger::Party;
 use crate::pb;
+use crate::pb::ErrorReason;
 use crate::store::postgres::PostgresStore;
 use crate::store::sqlite::{self, SqliteStore};
 use crate::store::{Store, StoreError, WalletFilter};
@@ -97,7 +98,9 @@ pub(in crate::cli) async fn check_services(addresses: &[Address]) -> anyhow::Res
 }
 
 fn is_access_denied(error: &anyhow::Error) -> bool {
-    error.downcast_ref::<FailedCall>().is_some_and(|call| ["NOT_AUTHENTICATED", "NOT_ALLOWED"].contains(&&*call.reason))
+    error
+        .downcast_ref::<FailedCall>()
+        .is_some_and(|call| matches!(call.reason.stated(), ErrorReason::NotAuthenticated | ErrorReason::NotAllowed))
 }
 
 /// Fails if the service has access control, and wallets that neither `bots` nor `load` created.
@@ -121,7 +124,7 @@ pub(in crate::cli) async fn check_service(mut client: Client, address: &Address)
 
 async fn within_timeout<T>(call: impl Future<Output = Result<T, impl Into<FailedCall>>>) -> Result<T, FailedCall> {
     let response = tokio::time::timeout(CALL_TIMEOUT, call).await;
-    response.map_err(|_| FailedCall::new("NO_ANSWER", true, "no response"))?.map_err(Into::into)
+    response.map_err(|_| FailedCall::new(Reason::NoAnswer, true, "no response"))?.map_err(Into::into)
 }
 
 /// Whether `bots` or `load` can have created this wallet. The house and the prize pool are no people.

@@ -13,7 +13,9 @@ use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::{parse_currency, parse_player, parse_table, times};
 use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::output::{format_error_chain, warn};
-use crate::client::{self};
+use crate::client::{
+    FailedCall, {self},
+};
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::TableId;
 use crate::os::files::PRIVATE_MODE;
@@ -180,12 +182,13 @@ async fn export(args: &ExportArgs, source: &HandSource, mut request: pb::ExportH
     if let Some(status) = failure {
         // If the error lists the IDs of damaged hands, the service has sent all other hands. Any other error fails the
         // export.
-        let Some(ids) = client::error_info_value(&status, "hand_ids") else { return Err(source.explain(status)) };
+        let facts = FailedCall::from(status.clone()).facts;
+        let Some(ids) = facts.get("hand_ids") else { return Err(source.explain(status)) };
         for id in ids.split(',') {
             warn(&format!("hand {id} is left out"));
         }
         // The error lists only the first IDs.
-        counts.damaged = client::error_info_value(&status, "count").and_then(|count| count.parse().ok()).unwrap_or(1);
+        counts.damaged = facts.get("count").and_then(|count| count.parse().ok()).unwrap_or(1);
         if counts.damaged > ids.split(',').count() {
             warn(&format!("{} hands in all are left out", counts.damaged));
         }

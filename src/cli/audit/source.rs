@@ -120,7 +120,7 @@ impl HandSource {
     pub async fn refuse_unknown_table(&self, table: Option<TableId>) -> anyhow::Result<()> {
         let Some(table) = table else { return Ok(()) };
         match self.call(pb::GetTableRequest { table_id: table.to_string(), ..Default::default() }).await {
-            Err(error) if error_reason(&error) == "TABLE_NOT_FOUND" => Err(error),
+            Err(error) if error_reason(&error) == ErrorReason::TableNotFound => Err(error),
             _ => Ok(()),
         }
     }
@@ -149,18 +149,18 @@ impl HandSource {
 
     /// Adds context to the error of a call, and a hint if the user can fix the problem.
     pub fn explain(&self, status: Status) -> anyhow::Error {
-        match (&self.location, client::reason(&status).as_str()) {
-            (Location::Service(address), "METHOD_NOT_FOUND") => {
+        match (&self.location, Reason::stated_in(&status).stated()) {
+            (Location::Service(address), ErrorReason::MethodNotFound) => {
                 DealerTooOld(format!("the service at {address} is too old for this command: upgrade all its dealers"))
                     .into()
             }
             (Location::Service(address), _) => client::explain_connection_loss(status, address).into(),
             // Replace the error, because it would mention the throwaway key that `open_dealer` generated.
-            (Location::Database { url, has_deck_keys: false, .. }, "DECK_UNREADABLE") => {
+            (Location::Database { url, has_deck_keys: false, .. }, ErrorReason::DeckUnreadable) => {
                 anyhow!("database {url}: hidden cards cannot be read without the deck key: add --key-file")
             }
             // Drop the status, which may advise a retry at another dealer.
-            (Location::Database { url, .. }, "DECK_UNREADABLE") => anyhow!(
+            (Location::Database { url, .. }, ErrorReason::DeckUnreadable) => anyhow!(
                 "database {url}: reading hidden cards requires this database's key in --key-file: {}",
                 status.message()
             ),
@@ -174,8 +174,8 @@ impl HandSource {
 }
 
 /// Returns the error reason of the gRPC status in `error`, or an empty string if there is none.
-pub(super) fn error_reason(error: &anyhow::Error) -> String {
-    error.downcast_ref().map_or_default(client::reason)
+pub(super) fn error_reason(error: &anyhow::Error) -> ErrorReason {
+    error.downcast_ref().map_or_default(Reason::stated_in).stated()
 }
 
 /// Warns that the view of `player` is the public one, if she was not dealt into `hand`.

@@ -19,6 +19,7 @@ use crate::config::{DatabaseUrl, PostgresConfig};
 use crate::lab::embedded::{Embedded, temporary_store};
 use crate::lab::load::{Length, Plan, Players, ServiceThreads, WatchPlan, Watchers};
 use crate::os;
+use crate::pb::ErrorReason;
 use crate::store::postgres::{PostgresSettings, PostgresStore};
 use crate::store::{Store, StoreError};
 use crate::tlog::hold::Guard;
@@ -200,7 +201,10 @@ async fn run_players(args: &LoadArgs, plan: Plan, clock: World) -> anyhow::Resul
     while rounds.wait_for_next_round().await? {
         let report = players.measure().await?;
         let mut json = report.json();
-        if ["NOT_AUTHENTICATED", "NOT_ALLOWED"].iter().any(|reason| json["errors"].get(reason).is_some()) {
+        if [ErrorReason::NotAuthenticated, ErrorReason::NotAllowed]
+            .iter()
+            .any(|reason| json["errors"].get(reason.name()).is_some())
+        {
             warn("the service needs a valid token in --token-file, with the roles platform and cashier");
         }
 

@@ -10,6 +10,7 @@ use super::service::Service;
 use crate::client::FailedCall;
 use crate::lists::table_names::look_up_names;
 use crate::pb;
+use crate::pb::ErrorReason;
 use crate::text::escape_for_terminal;
 
 /// The names of the tables that a list has shown so far.
@@ -23,8 +24,9 @@ pub(super) struct TableNames {
 impl TableNames {
     /// Reads the names of those of these tables that are not known yet.
     pub async fn look_up(&mut self, service: &Service, ids: Vec<String>) -> anyhow::Result<()> {
-        let is_denied =
-            |error: &anyhow::Error| error.downcast_ref().is_some_and(|it: &FailedCall| it.reason == "NOT_ALLOWED");
+        let is_denied = |error: &anyhow::Error| {
+            error.downcast_ref().is_some_and(|it: &FailedCall| it.reason == ErrorReason::NotAllowed)
+        };
         let mut new = BTreeMap::new();
         let ids = ids.into_iter().filter(|id| !self.by_id.contains_key(id)).collect();
         match look_up_names(&mut new, ids, |request| service.call(request)).await {

@@ -8,9 +8,10 @@ use tokio::time::{sleep, timeout};
 use crate::cli::args::access::AccessArgs;
 use crate::cli::args::currencies::{DealerTooOld, SelectedCurrency};
 use crate::cli::output::warn;
-use crate::client::{Address, Call, Client, FailedCall, ListCall, Pager};
+use crate::client::{Address, Call, Client, Code, FailedCall, ListCall, Pager, Reason};
 use crate::engine::Currency;
 use crate::pb;
+use crate::pb::ErrorReason;
 
 /// The maximum page size that the service allows.
 const PAGE_SIZE: i32 = 1000;
@@ -48,7 +49,7 @@ impl ServiceArgs {
 
 fn timeout_error(address: &impl std::fmt::Display, call_timeout: Duration) -> FailedCall {
     let message = format!("the service at {address} did not respond within {call_timeout:?}: try a longer --timeout");
-    FailedCall { reason: "DEADLINE_EXCEEDED".to_owned(), again: true, message, facts: [].into() }
+    FailedCall::new(Reason::DeadlineExceeded, true, &message)
 }
 
 /// A connection to a service.
@@ -75,10 +76,14 @@ impl Service {
 
     fn add_error_context(&self, failed: FailedCall) -> anyhow::Error {
         let service = format!("the service at {}", self.address);
-        match failed.reason.as_str() {
+        match failed.reason {
             // A dealer reports an unknown method with an error reason, but a proxy sends only the gRPC status code.
-            "METHOD_NOT_FOUND" => DealerTooOld(format!("{service} is too old for this command: upgrade it")).into(),
-            "Unimplemented" => anyhow!(failed).context(format!("{service} is too old for this command: upgrade it")),
+            Reason::Stated(ErrorReason::MethodNotFound) => {
+                DealerTooOld(format!("{service} is too old for this command: upgrade it")).into()
+            }
+            Reason::Code(Code::Unimplemented) => {
+                anyhow!(failed).context(format!("{service} is too old for this command: upgrade it"))
+            }
             _ => anyhow!(failed).context(service),
         }
     }
@@ -102,9 +107,11 @@ impl Service {
     pub async fn refuse_unknown_table(&self, table_id: &str) -> anyhow::Result<()> {
         let request = pb::GetTableRequest { table_id: table_id.to_owned(), ..Default::default() };
         let Err(error) = self.call(request).await else { return Ok(()) };
-        match error.downcast_ref().map(|failed: &FailedCall| failed.reason.as_str()) {
-            Some("TABLE_NOT_FOUND") => return Err(error),
-            Some("NOT_ALLOWED") => warn("check the table's ID: your role cannot see whether that table exists"),
+        match error.downcast_ref().map(|failed: &FailedCall| failed.reason.stated()) {
+            Some(ErrorReason::TableNotFound) => return Err(error),
+            Some(ErrorReason::NotAllowed) => {
+                warn("check the table's ID: your role cannot see whether that table exists")
+            }
             _ => {}
         }
         Ok(())

@@ -8,6 +8,7 @@ use crate::client::{InvalidField, Problem, ProblemKind};
 use crate::console::context::PageContext;
 use crate::console::html::errors;
 use crate::console::http::{self, PageResult, Params, Response};
+use crate::pb::ErrorReason;
 
 pub struct Form {
     /// The last segment of the form's URL path.
@@ -55,7 +56,7 @@ pub struct Field {
     /// Whether the field is in the collapsible "More" section.
     pub is_advanced: bool,
     /// Errors from the dealer that have one of these reasons are shown next to this field.
-    pub reasons: &'static [&'static str],
+    pub reasons: &'static [ErrorReason],
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -88,7 +89,7 @@ impl Field {
         Field { is_advanced: true, ..Field::optional(name, label, kind, hint) }
     }
 
-    pub const fn with_reasons(self, reasons: &'static [&'static str]) -> Field {
+    pub const fn with_reasons(self, reasons: &'static [ErrorReason]) -> Field {
         Field { reasons, ..self }
     }
 
@@ -96,7 +97,7 @@ impl Field {
     pub fn error_message(&self, problem: &Problem) -> Option<String> {
         let message = problem.fields.iter().find(|wrong| wrong.path.starts_with(self.name));
         let message = message.map(|wrong| errors::explain_field(problem, wrong));
-        message.or_else(|| self.reasons.contains(&problem.reason.as_str()).then(|| errors::explain(problem)))
+        message.or_else(|| self.reasons.contains(&problem.reason.stated()).then(|| errors::explain(problem)))
     }
 
     fn validate_value(&self, values: &Params) -> Option<&'static str> {

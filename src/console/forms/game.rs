@@ -14,6 +14,7 @@ use crate::console::http::{PageResult, Params};
 use crate::engine::{PlayerId, TableSettings};
 use crate::ledger::HOUSE;
 use crate::pb;
+use crate::pb::ErrorReason;
 
 const NAME: &str = "settings.display_name";
 const STAKES: &str = "settings.stakes.small_bet";
@@ -179,7 +180,8 @@ async fn start_game(page: &PageContext) -> PageResult {
 /// Rewrites the error of a rejected deposit to say that the table was created, and to list the players who still lack
 /// chips. The original error would suggest that nothing was done.
 fn partial_failure_error(why: Problem, players: &[String]) -> Problem {
-    if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == "REQUEST_ID_REUSED" {
+    if !matches!(why.kind, ProblemKind::Refused | ProblemKind::NotAllowed) || why.reason == ErrorReason::RequestIdReused
+    {
         return why;
     }
     let players = players.join(", ");

@@ -7,14 +7,16 @@ use crate::console::context::PageContext;
 use crate::console::http::{PageResult, Params};
 use crate::identity::Role;
 use crate::pb;
+use crate::pb::ErrorReason;
 
-const AMOUNT_ERRORS: &[&str] = &["BUY_IN_OUT_OF_RANGE", "BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"];
+const AMOUNT_ERRORS: &[ErrorReason] =
+    &[ErrorReason::BuyInOutOfRange, ErrorReason::BalanceTooLow, ErrorReason::ChipLimitReached];
 
 const PLAYER: Field = Field::required("player_id", "Player", FieldKind::Player, "Pick one, or type their id.")
-    .with_reasons(&["ALREADY_SEATED"]);
+    .with_reasons(&[ErrorReason::AlreadySeated]);
 const BUY_IN: Field = Field::required("buy_in", "Buy-in", FieldKind::Number, "In chips.").with_reasons(AMOUNT_ERRORS);
-const SEAT_NUMBER: Field =
-    Field::optional("seat", "Seat", FieldKind::Number, "Empty: the first free one.").with_reasons(&["SEAT_TAKEN"]);
+const SEAT_NUMBER: Field = Field::optional("seat", "Seat", FieldKind::Number, "Empty: the first free one.")
+    .with_reasons(&[ErrorReason::SeatTaken]);
 const NAME: Field =
     Field::optional("display_name", "Name", FieldKind::Text, "Optional. It stays in the records for ever.");
 const DEAL_IN: Field = Field::optional(

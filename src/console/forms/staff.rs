@@ -14,6 +14,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{format, widgets};
 use crate::console::http::{self, PageResult, Params, Response};
 use crate::pb;
+use crate::pb::ErrorReason;
 
 /// The `case_id` by which a request names the shared case, whose own ID is empty.
 const SHARED_CASE: &str = "shared case";
@@ -40,7 +41,7 @@ const ALLOW_NO_WALLET: Field = Field::optional(
     FieldKind::Checkbox,
     "For somebody who has never had chips here. Check the spelling of the id.",
 )
-.with_reasons(&["PLAYER_NOT_FOUND"]);
+.with_reasons(&[ErrorReason::PlayerNotFound]);
 
 pub const SUSPEND: Form = Form {
     name: "suspend",
@@ -81,7 +82,7 @@ pub const SEIZE: Form = Form {
     method: "SeizeChips",
     subject: Subject::Player,
     fields: &[
-        Field::required("amount", "Amount", FieldKind::Number, "In chips.").with_reasons(&["BALANCE_TOO_LOW"]),
+        Field::required("amount", "Amount", FieldKind::Number, "In chips.").with_reasons(&[ErrorReason::BalanceTooLow]),
         Field::optional("currency", "Currency", FieldKind::Currency, "Empty: the default currency."),
         REASON,
     ],

@@ -12,7 +12,7 @@ use crate::console::http::{DEFAULT_CURRENCY, PageResult, Response, redirect};
 use crate::console::suggestions::list_currencies;
 use crate::ledger::{HOUSE, PRIZE_POOL, Party};
 use crate::pb;
-use crate::pb::TransferType;
+use crate::pb::{ErrorReason, TransferType};
 
 /// How often a payment from a wallet is tried. Each failure means that the wallet has had another transfer.
 const MAX_ATTEMPTS: u32 = 100;
@@ -20,7 +20,7 @@ const MAX_ATTEMPTS: u32 = 100;
 const PAYMENT_FIELDS: &[Field] = &[
     Field::required("player_id", "Player", FieldKind::Player, "Pick one, or type an id. Upper and lower case differ."),
     Field::required("amount", "Amount", FieldKind::Number, "In chips.")
-        .with_reasons(&["BALANCE_TOO_LOW", "CHIP_LIMIT_REACHED"]),
+        .with_reasons(&[ErrorReason::BalanceTooLow, ErrorReason::ChipLimitReached]),
     Field::optional("currency", "Currency", FieldKind::Currency, "Empty: the default currency."),
     Field::optional("reference", "Reference", FieldKind::Text, "Optional. The player sees it, and it stays for ever."),
 ];
@@ -168,7 +168,7 @@ async fn take_from_wallet(page: &PageContext, kind: TransferType) -> PageResult 
         attempts += 1;
         let seq = call!(page, wallets.get_wallet(wallet.clone()))?.wallet.unwrap_or_default().seq;
         match try_take_from_wallet(page, kind, seq).await {
-            Err(problem) if problem.reason == "WALLET_CHANGED" && attempts < MAX_ATTEMPTS => {}
+            Err(problem) if problem.reason == ErrorReason::WalletChanged && attempts < MAX_ATTEMPTS => {}
             wallet => return Ok(redirect_to_wallet(page, wallet?).await),
         }
     }
@@ -227,7 +227,7 @@ pub async fn warn_of_suspension(page: &PageContext, form: &Form) -> Html {
 /// The form shows the player's wallet, so a refusal must say that it is about the payer's.
 fn name_payer(problem: Problem, payer: &str) -> Problem {
     match problem.metadata_value("balance").and_then(|balance| balance.parse().ok()) {
-        Some(balance) if problem.reason == "BALANCE_TOO_LOW" => refuse_amount("amount", payer, balance),
+        Some(balance) if problem.reason == ErrorReason::BalanceTooLow => refuse_amount("amount", payer, balance),
         _ => problem,
     }
 }

@@ -2,62 +2,8 @@
 //! programmers, and is shown only as a fallback.
 
 use super::format;
-use crate::client::{InvalidField, Problem};
-
-/// The fixed messages, keyed by `ErrorReason`. A key may list several reasons, separated by spaces.
-const REASON_MESSAGES: &[(&str, &str)] = &[
-    ("REQUEST_ID_REUSED", "This form was already carried out, with other values. Open a new one."),
-    ("DATABASE_UNAVAILABLE", "The dealer cannot use its database. Try again in a moment."),
-    ("ROOM_HELD", "The room is closed until an operator has checked its database. The dealer's log says what to do."),
-    ("OUTCOME_UNKNOWN", "The dealer's answer was lost. What you asked for may have been done."),
-    ("OVERLOADED CONFLICT KEY_RETIRED", "The dealer cannot do this just now. Try again in a moment."),
-    ("RANDOMNESS_UNAVAILABLE", "The dealer gets no random numbers, so it cannot shuffle. Try again later."),
-    ("RATE_LIMITED", "That was too much at once. Wait a moment, or close some tabs."),
-    ("RECORD_DAMAGED", "The stored records are damaged. Staff can find where under Audit."),
-    ("RECORD_TOO_NEW", "This needs a newer dealer."),
-    ("REQUEST_UNREADABLE", "The dealer cannot read this. Try shorter values."),
-    ("INTERNAL", "The dealer has a fault. Its log has the details."),
-    ("NOT_AUTHENTICATED", "You are no longer signed in. Sign in again."),
-    ("TABLE_NOT_FOUND", "There is no such table. Check the link, or ask the host."),
-    ("TABLE_ALREADY_EXISTS", "This form has already made a table. Open a new form."),
-    ("TABLE_CLOSED", "The table is closed."),
-    ("TABLE_FULL", "All seats are taken."),
-    ("SEAT_TAKEN", "That seat is taken. Choose another."),
-    ("NOT_SEATED", "The player has no seat at this table."),
-    ("BALANCE_TOO_LOW", "That is more than the wallet holds."),
-    ("WALLET_CHANGED", "Other transfers of this wallet kept coming first, so nothing was booked. Try again."),
-    ("PLAYERS_SEATED", "Players still sit at this table."),
-    ("CHIP_LIMIT_REACHED", "A wallet or a table can hold at most 1,000,000,000,000,000 chips."),
-    ("PLAYER_SUSPENDED", "The player is suspended: staff must reinstate them first."),
-    ("STILL_IN_HAND", "The seat is still in a hand. Wait until that is over."),
-    ("NOT_CASHIER", "This dealer is not set up for deposits and withdrawals. Use the console of one that is."),
-    ("PLAYER_NOT_FOUND", "There is no such player. Check the spelling: upper and lower case differ."),
-    ("HAND_NOT_FOUND", "There is no such hand, or you cannot see it yet."),
-    ("HAND_ALREADY_DEALT", "This hand was already dealt."),
-    ("HAND_IN_PROGRESS", "The hand is still open. Wait until it is over."),
-    ("HAND_PLAYED_OUT", "The hand is over, and waits to be paid."),
-    ("HAND_CHANGED", "The hand has moved on."),
-    ("HAND_ARCHIVED", "This hand was archived. Ask the house for its records."),
-    ("HAND_NOT_PLAYED_OUT", "The hand is not finished."),
-    ("HAND_SETTLED", "The hand is already settled."),
-    ("HAND_VOIDED", "The hand was voided."),
-    ("NOT_ENOUGH_PLAYERS", "A hand needs at least 2 players who have chips and are not sitting out."),
-    ("NOT_IN_HAND", "The player was not dealt into this hand."),
-    ("NOT_YOUR_TURN", "It is not your turn."),
-    ("RAISE_CAP_REACHED", "No more raises are allowed in this round."),
-    ("OPPONENTS_ALL_IN", "All opponents are all-in."),
-    ("BETTING_NOT_REOPENED", "An all-in of less than half a bet does not reopen the betting."),
-    ("ACTION_NOT_LEGAL", "This move is not possible now."),
-    ("DECK_UNREADABLE", "The deck of this hand cannot be read. The dealer's log says why."),
-    ("RESUME_TOKEN_INVALID READER_TOO_SLOW STREAM_CLOSED", "The connection to the dealer has ended. Reload the page."),
-    ("LOG_NOT_SIGNED", "The log is not signed. An operator must give it a key, and run `razz-dealer tlog start`."),
-    ("NOT_LOGGED_YET", "The hand is not in the signed log yet. Try again in a moment."),
-    ("LOG_FORKED", "The signed log is not what it was: the database was restored or changed."),
-    ("UPGRADE_NOT_FINISHED", "An operator must first finish the upgrade, with `razz-dealer migrate --finish`."),
-    ("TOURNAMENT_PAUSED", "No hand is dealt now: the tournament has not started, has a break, or is paused."),
-    ("PLAY_STOPPED", PLAY_STOPPED),
-    ("NOT_A_TOURNAMENT", "This is a cash table. To stop its deals, empty “Pause between hands” in its settings."),
-];
+use crate::client::{InvalidField, Problem, Reason};
+use crate::pb::ErrorReason;
 
 /// Messages keyed by the `cause` in an error's metadata. A cause is more specific than a reason.
 const CAUSE_MESSAGES: &[(&str, &str)] = &[
@@ -127,7 +73,7 @@ pub fn explain(problem: &Problem) -> String {
     }
 
     // Errors that the console itself raises have no reason.
-    if problem.reason.is_empty() {
+    if problem.reason == Reason::None {
         return format::as_sentence(&problem.message);
     }
     if problem.metadata_value("committed") == Some("true") {
@@ -138,26 +84,92 @@ pub fn explain(problem: &Problem) -> String {
     by_cause
         .map(str::to_owned)
         .or_else(|| explain_with_metadata(problem))
-        .or_else(|| find_message(REASON_MESSAGES, &problem.reason).map(str::to_owned))
+        .or_else(|| fixed_message(problem.reason.stated()).map(str::to_owned))
         .unwrap_or_else(|| to_plain_sentence(&problem.message))
+}
+
+/// Returns the message of a reason that needs no metadata.
+const fn fixed_message(reason: ErrorReason) -> Option<&'static str> {
+    use ErrorReason as R;
+
+    Some(match reason {
+        R::RequestIdReused => "This form was already carried out, with other values. Open a new one.",
+        R::DatabaseUnavailable => "The dealer cannot use its database. Try again in a moment.",
+        R::RoomHeld => {
+            "The room is closed until an operator has checked its database. The dealer's log says what to do."
+        }
+        R::OutcomeUnknown => "The dealer's answer was lost. What you asked for may have been done.",
+        R::Overloaded | R::Conflict | R::KeyRetired => "The dealer cannot do this just now. Try again in a moment.",
+        R::RandomnessUnavailable => "The dealer gets no random numbers, so it cannot shuffle. Try again later.",
+        R::RateLimited => "That was too much at once. Wait a moment, or close some tabs.",
+        R::RecordDamaged => "The stored records are damaged. Staff can find where under Audit.",
+        R::RecordTooNew => "This needs a newer dealer.",
+        R::RequestUnreadable => "The dealer cannot read this. Try shorter values.",
+        R::Internal => "The dealer has a fault. Its log has the details.",
+        R::NotAuthenticated => "You are no longer signed in. Sign in again.",
+        R::TableNotFound => "There is no such table. Check the link, or ask the host.",
+        R::TableAlreadyExists => "This form has already made a table. Open a new form.",
+        R::TableClosed => "The table is closed.",
+        R::TableFull => "All seats are taken.",
+        R::SeatTaken => "That seat is taken. Choose another.",
+        R::NotSeated => "The player has no seat at this table.",
+        R::BalanceTooLow => "That is more than the wallet holds.",
+        R::WalletChanged => "Other transfers of this wallet kept coming first, so nothing was booked. Try again.",
+        R::PlayersSeated => "Players still sit at this table.",
+        R::ChipLimitReached => "A wallet or a table can hold at most 1,000,000,000,000,000 chips.",
+        R::PlayerSuspended => "The player is suspended: staff must reinstate them first.",
+        R::StillInHand => "The seat is still in a hand. Wait until that is over.",
+        R::NotCashier => "This dealer is not set up for deposits and withdrawals. Use the console of one that is.",
+        R::PlayerNotFound => "There is no such player. Check the spelling: upper and lower case differ.",
+        R::HandNotFound => "There is no such hand, or you cannot see it yet.",
+        R::HandAlreadyDealt => "This hand was already dealt.",
+        R::HandInProgress => "The hand is still open. Wait until it is over.",
+        R::HandPlayedOut => "The hand is over, and waits to be paid.",
+        R::HandChanged => "The hand has moved on.",
+        R::HandArchived => "This hand was archived. Ask the house for its records.",
+        R::HandNotPlayedOut => "The hand is not finished.",
+        R::HandSettled => "The hand is already settled.",
+        R::HandVoided => "The hand was voided.",
+        R::NotEnoughPlayers => "A hand needs at least 2 players who have chips and are not sitting out.",
+        R::NotInHand => "The player was not dealt into this hand.",
+        R::NotYourTurn => "It is not your turn.",
+        R::RaiseCapReached => "No more raises are allowed in this round.",
+        R::OpponentsAllIn => "All opponents are all-in.",
+        R::BettingNotReopened => "An all-in of less than half a bet does not reopen the betting.",
+        R::ActionNotLegal => "This move is not possible now.",
+        R::DeckUnreadable => "The deck of this hand cannot be read. The dealer's log says why.",
+        R::ResumeTokenInvalid | R::ReaderTooSlow | R::StreamClosed => {
+            "The connection to the dealer has ended. Reload the page."
+        }
+        R::LogNotSigned => "The log is not signed. An operator must give it a key, and run `razz-dealer tlog start`.",
+        R::NotLoggedYet => "The hand is not in the signed log yet. Try again in a moment.",
+        R::LogForked => "The signed log is not what it was: the database was restored or changed.",
+        R::UpgradeNotFinished => "An operator must first finish the upgrade, with `razz-dealer migrate --finish`.",
+        R::TournamentPaused => "No hand is dealt now: the tournament has not started, has a break, or is paused.",
+        R::PlayStopped => PLAY_STOPPED,
+        R::NotATournament => "This is a cash table. To stop its deals, empty “Pause between hands” in its settings.",
+        _ => return None,
+    })
 }
 
 /// Returns an explanation that includes values from the error's metadata, or `None` if the metadata lacks them.
 fn explain_with_metadata(problem: &Problem) -> Option<String> {
     let number = |key: &str| problem.metadata_value(key)?.parse::<i64>().ok();
 
-    Some(match problem.reason.as_str() {
-        "BALANCE_TOO_LOW" => explain_low_balance("the wallet", number("balance")?),
-        "ALREADY_SEATED" => format!("The player already has seat {}.", number("seat")?),
-        "HAND_NUMBER_WRONG" => format!("The next hand is number {}. Reload the page.", number("nextHandNumber")?),
-        "NOT_ALLOWED" => {
+    Some(match problem.reason.stated() {
+        ErrorReason::BalanceTooLow => explain_low_balance("the wallet", number("balance")?),
+        ErrorReason::AlreadySeated => format!("The player already has seat {}.", number("seat")?),
+        ErrorReason::HandNumberWrong => {
+            format!("The next hand is number {}. Reload the page.", number("nextHandNumber")?)
+        }
+        ErrorReason::NotAllowed => {
             format!("This needs the role {}.", problem.metadata_value("neededRoles")?.replace(',', " or "))
         }
-        "RECORD_DAMAGED" | "DECK_UNREADABLE" => {
+        ErrorReason::RecordDamaged | ErrorReason::DeckUnreadable => {
             let month = problem.metadata_value("missingMonth")?;
             format!("The hands of {month} are missing. An operator must attach or restore that month.")
         }
-        "BUY_IN_OUT_OF_RANGE" => explain_buy_in_range(number("min")?, number("max"), number("maxAmount")),
+        ErrorReason::BuyInOutOfRange => explain_buy_in_range(number("min")?, number("max"), number("maxAmount")),
         _ => return None,
     })
 }
@@ -186,7 +198,7 @@ fn explain_buy_in_range(min: i64, max: Option<i64>, max_to_add: Option<i64>) -> 
 
 /// Returns the message for one invalid field, to be shown below its label.
 pub fn explain_field(problem: &Problem, field: &InvalidField) -> String {
-    if problem.reason.is_empty() {
+    if problem.reason == Reason::None {
         format::as_sentence(&field.description)
     } else {
         to_plain_sentence(violation_message(field))
@@ -196,7 +208,7 @@ pub fn explain_field(problem: &Problem, field: &InvalidField) -> String {
 fn explain_field_with_name(problem: &Problem, field: &InvalidField) -> String {
     let name = field.path.rsplit('.').next().unwrap_or_default();
     match find_message(HIDDEN_FIELD_MESSAGES, name) {
-        _ if problem.reason.is_empty() => format::as_sentence(&field.description),
+        _ if problem.reason == Reason::None => format::as_sentence(&field.description),
         Some(words) => words.to_owned(),
         None => to_plain_sentence(&format!("{name}: {}", violation_message(field))),
     }

@@ -7,6 +7,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{errors, format, links};
 use crate::evidence::{AnyFile, CheckedHand, TrustedInputs, UNCUT_CAVEAT, Verifier};
 use crate::pb;
+use crate::pb::ErrorReason;
 
 pub enum Verdict {
     Proved {
@@ -29,7 +30,7 @@ pub async fn verify_hand(page: &PageContext, hand: &pb::Hand) -> Verdict {
     }
     match downloads::fetch_evidence(page, hand).await {
         Ok(file) => verify_file(&file, hand, page.console.verifier_keys()),
-        Err(problem) if matches!(&problem.reason[..], "RECORD_DAMAGED" | "LOG_FORKED") => {
+        Err(problem) if matches!(problem.reason.stated(), ErrorReason::RecordDamaged | ErrorReason::LogForked) => {
             Verdict::Invalid(problem.message)
         }
         Err(problem) => Verdict::Missing(errors::explain(&problem)),

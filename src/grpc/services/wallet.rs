@@ -349,8 +349,8 @@ fn damaged_transfer_status(transfer: &StoredTransfer, why: &str, next_page_token
     let wallet = transfer.transfer.wallet();
     let seq = transfer.stored.record.seq.0;
     let cause = Status::from(DealerError::Corrupt(format!("transfer {seq} of the wallet {wallet}: {why}")));
-    let details =
-        ErrorDetails::with_error_info("RECORD_DAMAGED", DOMAIN, [("nextPageToken".to_owned(), next_page_token)]);
+    let metadata = [("nextPageToken".to_owned(), next_page_token)];
+    let details = ErrorDetails::with_error_info(pb::ErrorReason::RecordDamaged.name(), DOMAIN, metadata);
     Status::with_error_details_and_metadata(cause.code(), cause.message(), details, cause.metadata().clone())
 }
 

@@ -96,7 +96,7 @@ impl StatusParts {
     }
 
     fn into_status(mut self, message: String) -> Status {
-        let name = self.reason.as_str_name().trim_start_matches("ERROR_REASON_");
+        let name = self.reason.name();
         telemetry::describe_call(|call| {
             call.reason = Some(name);
             self.add_to_call_details(&message, call);

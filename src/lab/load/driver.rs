@@ -216,15 +216,15 @@ impl Driver {
     }
 
     /// Reloads the hand after a rejected request, because the driver's copy may be stale.
-    async fn handle_refusal(&mut self, reason: &str) -> anyhow::Result<()> {
-        if reason == "NOT_ENOUGH_PLAYERS" {
+    async fn handle_refusal(&mut self, reason: &Reason) -> anyhow::Result<()> {
+        if *reason == ErrorReason::NotEnoughPlayers {
             (1..=PLAYERS).for_each(|seat| self.queue_top_up(seat));
         }
         let get = pb::GetTableRequest { table_id: self.table_id.clone(), as_player: String::new() };
         match self.connections.send(&Request::GetTable(get), &self.run.metrics).await? {
             // A table has no hand before its first deal.
             Ok(SuccessfulCall { hand, .. }) => hand.map_or(Ok(()), |hand| self.update_hand(&hand)),
-            Err(refusal) if refusal.reason == "TABLE_NOT_FOUND" => Ok(()),
+            Err(refusal) if refusal.reason == ErrorReason::TableNotFound => Ok(()),
             Err(refusal) => {
                 self.run.metrics.count_error(&refusal.reason);
                 Ok(())

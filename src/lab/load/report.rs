@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 
 use super::CALLERS_PER_CONNECTION;
 use super::cpu::CpuTime;
+use crate::client::Reason;
 
 /// The highest latency that a histogram can record, in microseconds. It exceeds the retry timeout.
 const MAX_LATENCY: u64 = 120_000_000;
@@ -62,11 +63,11 @@ impl Metrics {
         self.0.lock().hands += 1;
     }
 
-    pub fn count_error(&self, reason: &str) {
+    pub fn count_error(&self, reason: &Reason) {
         count_reason(&mut self.0.lock().errors, reason);
     }
 
-    pub fn count_retry(&self, reason: &str) {
+    pub fn count_retry(&self, reason: &Reason) {
         count_reason(&mut self.0.lock().retries, reason);
     }
 
@@ -83,8 +84,8 @@ impl Metrics {
     }
 }
 
-pub(super) fn count_reason(reasons: &mut ReasonCounts, reason: &str) {
-    *reasons.entry(reason.to_owned()).or_default() += 1;
+pub(super) fn count_reason(reasons: &mut ReasonCounts, reason: &Reason) {
+    *reasons.entry(reason.to_string()).or_default() += 1;
 }
 
 /// The measurements of an echo service.

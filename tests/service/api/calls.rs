@@ -3,8 +3,9 @@
 use std::pin::Pin;
 
 use prost::Message;
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::requests::fresh_id;
 use support::test_server::TestServer;
 use tonic::Status;

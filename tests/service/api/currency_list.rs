@@ -1,8 +1,9 @@
 //! Tests `ListCurrencies`, and a room that declares its cash currencies.
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb::{self, RulesPreset::Club};
 use support::command::{ServeProcess, command};
+use support::errors::reason;
 use support::payments::Payment;
 use support::requests::{create, deposit, settings, tournament_settings, withdraw};
 use support::test_dealer::TestDb;

@@ -1,7 +1,7 @@
 //! Tests that error messages say how to fix the request, and that following the advice works.
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb::{self, ActionType};
+use support::errors::reason;
 use support::requests::{TABLE, add_chips, settings, take_seat};
 use support::test_server::TestServer;
 

@@ -1,9 +1,9 @@
 //! Tests the metadata of errors that are hard to trigger. `tests/console/` covers the other errors.
 
-use razz_dealer::internal::client::error_info_value;
 use razz_dealer::internal::dealer::{DealerError, LimitKind};
 use razz_dealer::internal::engine::Rejection;
 use razz_dealer::internal::store::StoreError;
+use support::errors::error_info_value;
 use tonic::Status;
 
 #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use prost::Message;
-use razz_dealer::internal::client::{Client, error_info_value, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::{Dealer, Decks};
 use razz_dealer::internal::fairness::SealingKey;
 use razz_dealer::internal::lab::embedded::Embedded;
@@ -13,6 +13,8 @@ use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use support::codec::RawCodec;
+use support::errors::error_info_value;
+use support::errors::reason;
 use support::requests::{TABLE, create, deal, deposit, fresh_id, get_table, player, settings, take_seat};
 use support::test_server::TestServer;
 use support::wait::WithTimeout;

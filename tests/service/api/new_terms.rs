@@ -28,7 +28,7 @@ async fn players_finish_their_hand_and_are_not_dealt_in_until_they_sit_in() {
     assert_eq!(server.latest_hand().await.seq, hand.seq, "the dealer acts for nobody");
     server.play_out(hand).await;
     let refused = server.client.dealer.deal(deal(2)).await.expect_err("nobody has accepted the terms");
-    assert_eq!(razz_dealer::internal::client::reason(&refused), "NOT_ENOUGH_PLAYERS");
+    assert_eq!(support::errors::reason(&refused), "NOT_ENOUGH_PLAYERS");
 
     // A retry must not sit out those who have accepted in the meantime.
     server.client.tables.sit_in(sit_in(2)).await.expect("accepted");

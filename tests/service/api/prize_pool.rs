@@ -1,9 +1,9 @@
 //! Tests the prize pool, and payments to the house. The simulation compares the books of random periods with those of
 //! `reconcile --books`, and kills a dealer at every step.
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb::TransferType::{Correction, Entry, Fee, Guarantee, Prize, Refund, ReturnedEntry};
 use razz_dealer::pb::{self, TransferType};
+use support::errors::reason;
 use support::fleet::{count_deadlocks, shut_down};
 use support::payments::{INTERNAL_PAYMENTS, Payment};
 use support::requests::{deposit, deposit_for_house, fresh_id, player, withdraw};

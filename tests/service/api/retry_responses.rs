@@ -1,7 +1,7 @@
 //! Tests that a retried request is executed once, and that its response shows the current state.
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::requests::{ONE_HOUR, TABLE, add_chips, deal, deposit, player, sit_in, sit_out, take_seat, update, void};
 use support::test_server::TestServer;
 

@@ -3,8 +3,8 @@
 
 use prost::Message;
 use prost_types::{Duration, Timestamp};
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::older_tables::close_with_players;
 use support::requests::{
     ONE_HOUR, STAKES, TABLE, UNKNOWN_ID, close_table, create, deal, deposit, leave_seat, settings, take_seat, update,

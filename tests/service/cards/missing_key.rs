@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::dealer::{Decks, TableRequest};
 use support::command::{ServeProcess, command, run};
+use support::errors::reason;
 use support::faults::{Fault, FaultyStore};
 use support::fleet::Fleet;
 use support::requests::get_hand;

@@ -6,9 +6,11 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
 
-use razz_dealer::internal::client::{Address, Client, reason};
+use razz_dealer::internal::client::Address;
+use razz_dealer::internal::client::Client;
 use support::command::{Process, RunOutput, ServeProcess, command, run};
 use support::database::{self, Database};
+use support::errors::reason;
 use support::relay::{Relay, host_and_port};
 use support::requests::deposit;
 use support::six_max::{NO_DELAY, SixMaxTable, send_ok, set_up_table};

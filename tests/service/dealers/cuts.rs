@@ -73,7 +73,7 @@ async fn dealer_killed_while_awaiting_cuts_resumes_with_same_deck(db: &TestDb) {
     assert_eq!((dealt.seq, dealt.street(), &dealt.deck_root), (2, pb::Street::Third, &hand.deck_root));
 
     let late = client.fairness.cut(cut(1, &hand)).await.expect_err("it is too late");
-    assert_eq!(razz_dealer::internal::client::reason(&late), "CUT_NOT_AWAITED");
+    assert_eq!(support::errors::reason(&late), "CUT_NOT_AWAITED");
 
     drop(client);
     assert_eq!(tokio::task::block_in_place(|| next.terminate()), Some(0));

@@ -3,11 +3,11 @@
 use std::fs;
 use std::path::Path;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{ServeProcess, command, run};
 use support::database::{self, Database};
+use support::errors::reason;
 use support::fleet::Fleet;
 use support::requests::deposit;
 use support::six_max::{SixMaxTable, void_latest_hand};

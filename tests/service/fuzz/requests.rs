@@ -2,10 +2,10 @@
 
 use std::sync::{LazyLock, Mutex, PoisonError};
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::grpc::ROLES;
 use razz_dealer::pb;
 use support::codec::RawCodec;
+use support::errors::reason;
 use support::requests::LATEST_HAND;
 use support::test_server::{StateSnapshot, TestServer};
 use support::wait::WithTimeout;

@@ -1,10 +1,11 @@
 //! Tests that a table manager can run tables, but cannot reveal cards or make decisions for a player.
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::grpc::ROLES;
 use razz_dealer::internal::identity::Role::{Cashier, Operator, Platform, TableManager};
 use razz_dealer::pb::{self, RulesPreset};
 use support::database::Database;
+use support::errors::reason;
 use support::requests::{self, TABLE, create, deposit, get_table, leave_seat, preset, take_seat, update};
 use tonic::Status;
 

@@ -1,10 +1,11 @@
 //! Tests that players see only their own data, even without a filter, and that only auditors can open decks.
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::command::run;
 use support::errors::describe_error;
+use support::errors::reason;
 use support::requests::{UNKNOWN_ID, evidence};
 use support::wait::WithTimeout;
 

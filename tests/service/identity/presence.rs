@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::RequestContext;
 use razz_dealer::internal::engine::{TableCommand, Viewer};
 use razz_dealer::internal::identity::Role;
@@ -12,6 +12,7 @@ use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::pb;
 use support::database::Database;
 use support::errors::assert_error;
+use support::errors::reason;
 use support::relay::{Relay, host_and_port};
 use support::six_max::{duration_ms, player_id, table_id};
 use support::test_dealer::{HOUR_MS, context, seat};

@@ -1,10 +1,10 @@
 //! Tests request IDs that are reused by a different caller, and the caller names stored in records.
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::internal::ledger::{HandId, TableId};
 use razz_dealer::internal::record::{HandRecord, Seq, TableRecord};
 use razz_dealer::pb;
+use support::errors::reason;
 use uuid::Uuid;
 
 use super::auth_server::{AuthServer, TABLE};

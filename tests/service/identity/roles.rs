@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, Kind, MessageDescriptor, Value};
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::grpc::ROLES;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::codec::RawCodec;
+use support::errors::reason;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Request, Status};

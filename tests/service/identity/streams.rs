@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use prost::Message;
 use prost::bytes::{Buf, Bytes, BytesMut};
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use support::errors::assert_error;
+use support::errors::reason;
 use support::http2::{RawClient, grpc_frame};
 use support::wait::WithTimeout;
 use tonic::{Code, Status};

@@ -8,7 +8,7 @@ use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed2551
 use aws_lc_rs::{digest, hmac};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::engine::Micros;
 use razz_dealer::internal::identity::{
     Caller, ClaimRules, Role, SigningKey, TokenError, TokenKeys, TokenRejection, TokenRules,
@@ -16,6 +16,7 @@ use razz_dealer::internal::identity::{
 use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::errors::assert_error;
+use support::errors::reason;
 use support::wait::eventually_within;
 use tonic::Status;
 

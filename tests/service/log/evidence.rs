@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::{Dealer, Decks, HandResponse, TableRequest};
 use razz_dealer::internal::engine::{Action, MuckedHands, Settings, TableCommand, Viewer};
 use razz_dealer::internal::evidence::{Inclusion, Leaf, Signer, Subject};
@@ -15,6 +15,7 @@ use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use serde_json::{Value, json};
 use support::command::run;
+use support::errors::reason;
 use support::requests::fresh_id;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, player, sealing_key, seat, settings, viewer, with_mucked};
 use support::test_server::TestServer;

@@ -4,10 +4,12 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use razz_dealer::internal::client::{Client, follow, reason};
+use razz_dealer::internal::client::Client;
+use razz_dealer::internal::client::follow;
 use razz_dealer::internal::world::Stopwatch;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command};
+use support::errors::reason;
 use support::http2::RawClient;
 use support::six_max::{Request, SixMaxTable};
 use support::test_dealer::HOUR_MS;
@@ -89,7 +91,11 @@ async fn max_connection_age_loses_no_calls_or_events() {
             match update {
                 Ok(update) => received.set(received.get() + update.events.len()),
                 Err(failed) => {
-                    assert_eq!((failed.reason.as_str(), failed.again), ("STREAM_CLOSED", true), "{failed}");
+                    assert_eq!(
+                        (failed.reason.stated(), failed.again),
+                        (pb::ErrorReason::StreamClosed, true),
+                        "{failed}"
+                    );
                     reconnects.set(reconnects.get() + 1);
                 }
             }

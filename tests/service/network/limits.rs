@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use prost::bytes::Bytes;
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use support::command::{ServeProcess, command, run};
+use support::errors::reason;
 use support::http2::RawClient;
 use support::six_max::SixMaxTable;
 use support::test_dealer::HOUR_MS;

@@ -1,9 +1,9 @@
 //! Tests a proxy that needs a connection for each call in progress and reuses idle ones, as nginx does.
 
 use h2::RecvStream;
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::http2::RawClient;
 use support::requests::{TABLE, close_after_hand, create, deposit, player, settings, take_seat};
 use support::wait::{WithTimeout, eventually};

@@ -166,7 +166,7 @@ async fn player_connection_limit_closes_the_oldest_unshared_connection() {
     while stream.data().with_timeout("data").await.is_some() {}
     let status = Status::from_header_map(&stream.trailers().await.expect("an end").expect("trailers"));
     let status = status.expect("a status");
-    assert_eq!(razz_dealer::internal::client::reason(&status), "STREAM_CLOSED");
+    assert_eq!(support::errors::reason(&status), "STREAM_CLOSED");
     assert!(status.message().contains("connections from one player (the limit is 4)"), "{status:?}");
 
     for raw in newer.iter_mut().chain([&mut gateway]) {

@@ -1,7 +1,6 @@
 //! Tests display names, tournaments, paging and long periods in `ListResults`. `compare::check_all_reports` checks the
 //! results of a whole room.
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::engine::{Currency, Micros, PlayerId};
 use razz_dealer::internal::evidence::Head;
 use razz_dealer::internal::ledger::{HandId, Seq, TableId};
@@ -10,6 +9,7 @@ use razz_dealer::internal::reports::quick_losses::QuickLossFinder;
 use razz_dealer::internal::reports::{Period, Snapshot, count};
 use razz_dealer::internal::store::reports::{Batch, SeatChange, SeatRow, Stamp};
 use razz_dealer::pb;
+use support::errors::reason;
 use support::requests::{self as ask, ONE_HOUR, STAKES, TABLE};
 use support::room::Plan;
 use support::test_dealer::TestDb;

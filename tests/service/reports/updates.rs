@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::store::Store;
 use razz_dealer::internal::store::reports::ReportStore;
 use razz_dealer::pb;
 use sqlx::{Connection, Executor, PgConnection};
 use support::database::{self, Database};
+use support::errors::reason;
 use support::fleet::Fleet;
 use support::test_dealer::TestDb;
 use support::wait::eventually;

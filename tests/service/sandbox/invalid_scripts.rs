@@ -1,7 +1,7 @@
 //! Tests that the sandbox rejects scripts that cannot be dealt.
 
-use razz_dealer::internal::client::error_info_value;
 use razz_dealer::pb;
+use support::errors::error_info_value;
 use support::requests::{ONE_HOUR, UNKNOWN_ID, close_after_hand, deal, update};
 use tonic::Code;
 

@@ -9,12 +9,13 @@ mod webhooks;
 use std::net::SocketAddr;
 use std::process::{ChildStdin, Command, Stdio};
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::engine::Action;
 use razz_dealer::pb::sandbox_service_client::SandboxServiceClient;
 use razz_dealer::pb::{self, Coded};
 use serde_json::Value;
 use support::command::{Process, command, lines_with_timeout};
+use support::errors::reason;
 use support::requests::{TABLE, act, create, deal, deposit, get_hand, get_table, settings, take_seat};
 use support::wait::{TIMEOUT, eventually};
 use tonic::transport::Channel;

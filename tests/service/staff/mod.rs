@@ -10,8 +10,9 @@ mod stops;
 mod suspensions;
 mod unnamed_cases;
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::requests::{fresh_id, player};
 use tonic::Status;
 

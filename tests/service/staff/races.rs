@@ -1,9 +1,10 @@
 //! Tests suspensions that race with buy-ins at other dealers, or that a crash interrupts.
 
-use razz_dealer::internal::client::{Client, error_info_value};
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection, PgConnection, SqliteConnection};
 use support::database::run;
+use support::errors::error_info_value;
 use support::fleet::{Fleet, count_deadlocks, shut_down};
 use support::requests::{TABLE, create, deposit, player, settings, take_seat};
 use support::test_dealer::TestDb;

@@ -1,11 +1,11 @@
 //! Tests how the store reports the errors of Postgres.
 
-use razz_dealer::internal::client::error_info_value;
 use razz_dealer::internal::store::postgres::{PostgresSettings, migrate};
 use razz_dealer::internal::store::{Store, StoreError};
 use razz_dealer::pb;
 use sqlx::{AssertSqlSafe, Connection as _, PgConnection};
 use support::database::{Database, run};
+use support::errors::error_info_value;
 use support::fleet::Fleet;
 use support::model::Model;
 use support::requests::deposit;

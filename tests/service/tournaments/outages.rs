@@ -145,7 +145,7 @@ async fn restart_restores_the_tournament_clock(db: &TestDb) {
     let dealer = db.serve();
     let client = &mut dealer.client().await;
     let refusal = client.dealer.deal(pb::DealRequest { table_id: SECOND_TABLE.to_owned(), ..deal(1) }).await;
-    assert_eq!(razz_dealer::internal::client::reason(&refusal.expect_err("paused")), "TOURNAMENT_PAUSED");
+    assert_eq!(support::errors::reason(&refusal.expect_err("paused")), "TOURNAMENT_PAUSED");
     eventually("the copy", async || pause_state(&fetch_table(client, TABLE).await).0).await;
     dealer.kill();
     db.reconcile().await;

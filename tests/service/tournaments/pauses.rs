@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
-use razz_dealer::internal::client::{Client, error_info_value, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::dealer::{Dealer, Decks};
 use razz_dealer::internal::grpc::Incoming;
 use razz_dealer::internal::world::World;
 use razz_dealer::pb;
+use support::errors::error_info_value;
+use support::errors::reason;
 use support::on_both_stores;
 use support::requests::{TABLE, close_table, deal, pause, resume, update};
 use support::test_dealer::{TestDb, sealing_key};

@@ -1,8 +1,9 @@
 //! Tests of tournaments while play is stopped.
 
-use razz_dealer::internal::client::{error_info_value, reason};
 use razz_dealer::internal::store::staff::StaffKind;
 use razz_dealer::pb;
+use support::errors::error_info_value;
+use support::errors::reason;
 use support::on_both_stores;
 use support::requests::{TABLE, add_chips, deal, leave_seat, pause, resume, resume_play, stop_play};
 use support::test_dealer::{TestDb, context};

@@ -1,8 +1,8 @@
 //! Tests that open streams never block other calls, since a stream can stay open indefinitely.
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use support::command::ServeProcess;
+use support::errors::reason;
 use support::six_max::{NO_DELAY, SixMaxTable};
 use support::wait::WithTimeout;
 

@@ -122,7 +122,7 @@ async fn write_files(
         let is_unavailable =
             response.as_ref().is_err_and(|error| error.is::<Elapsed>() || exit_code(error) == UNAVAILABLE);
         // A dealer that lacks one hand's key can still answer for other hands.
-        let lacks_key = response.as_ref().is_err_and(|error| error_reason(error) == "DECK_UNREADABLE");
+        let lacks_key = response.as_ref().is_err_and(|error| error_reason(error) == ErrorReason::DeckUnreadable);
         unavailable_in_a_row = if is_unavailable && !lacks_key { unavailable_in_a_row + 1 } else { 0 };
 
         match response {
@@ -132,7 +132,7 @@ async fn write_files(
             }
             Err(error) if applies_to_all_hands(args, &error) => return Err(error),
             Err(error) => {
-                let is_retryable = is_unavailable || error_reason(&error) == "HAND_IN_PROGRESS";
+                let is_retryable = is_unavailable || error_reason(&error) == ErrorReason::HandInProgress;
                 warn_missing(&format_error_chain(&error_hints::add_hint(error).await));
                 if is_retryable {
                     counts.postponed += 1;
@@ -148,9 +148,9 @@ async fn write_files(
 /// Whether the error must end the run. With receipts, `NOT_ALLOWED` must not, because a player also gets that error for
 /// an unknown hand.
 fn applies_to_all_hands(args: &EvidenceArgs, error: &anyhow::Error) -> bool {
-    match error_reason(error).as_str() {
-        "NOT_AUTHENTICATED" => true,
-        "NOT_ALLOWED" | "FIELD_INVALID" | "LOG_NOT_SIGNED" => args.receipts.is_empty(),
+    match error_reason(error) {
+        ErrorReason::NotAuthenticated => true,
+        ErrorReason::NotAllowed | ErrorReason::FieldInvalid | ErrorReason::LogNotSigned => args.receipts.is_empty(),
         _ => false,
     }
 }

@@ -31,6 +31,7 @@ use crate::ledger::TableId;
 use crate::os::files::{self, DEFAULT_MODE, PRIVATE_MODE};
 use crate::os::shell_quote_if_needed;
 use crate::pb;
+use crate::pb::ErrorReason;
 use crate::store::{StoreError, sqlite};
 
 /// The timeout for fetching one hand or one page of hands for a folder.
@@ -130,7 +131,7 @@ pub(in crate::cli) async fn run(args: &EvidenceArgs) -> anyhow::Result<u8> {
     let written = write_evidence(args, hand, &mut source, output).await;
     source.close().await;
     match written {
-        Err(error) if ["RECORD_DAMAGED", "LOG_FORKED"].contains(&error_reason(&error).as_str()) => {
+        Err(error) if [ErrorReason::RecordDamaged, ErrorReason::LogForked].contains(&error_reason(&error)) => {
             warn(&format!("there is no evidence: {}", format_error_chain(&error)));
             Ok(FINDING)
         }
@@ -163,7 +164,7 @@ async fn run_for_folder(args: &EvidenceArgs) -> anyhow::Result<u8> {
 async fn call_within_rate_limit<C: Call>(source: &HandSource, request: C) -> anyhow::Result<C::Response> {
     loop {
         let response = source.call(request.clone()).await;
-        if !has_error_reason(&response, "RATE_LIMITED") {
+        if !has_error_reason(&response, ErrorReason::RateLimited) {
             return response;
         }
         sleep(RETRY_DELAY).await;
@@ -243,7 +244,7 @@ async fn sign_or_wait_for_evidence(
 /// a signing key. Returns any other `response` unchanged.
 fn explain_log_never_signed<T>(source: &HandSource, response: anyhow::Result<T>) -> anyhow::Result<T> {
     if is_database_without_dealer(source)
-        && has_error_reason(&response, "LOG_NOT_SIGNED")
+        && has_error_reason(&response, ErrorReason::LogNotSigned)
         && !has_signing_key(source)
         && let Location::Database { url, .. } = &source.location
     {
@@ -315,9 +316,9 @@ fn can_sign_log(source: &HandSource) -> bool {
 }
 
 fn is_not_logged<T>(response: &anyhow::Result<T>) -> bool {
-    has_error_reason(response, "NOT_LOGGED_YET")
+    has_error_reason(response, ErrorReason::NotLoggedYet)
 }
 
-fn has_error_reason<T>(response: &anyhow::Result<T>, why: &str) -> bool {
+fn has_error_reason<T>(response: &anyhow::Result<T>, why: ErrorReason) -> bool {
     response.as_ref().is_err_and(|error| error_reason(error) == why)
 }

@@ -20,6 +20,7 @@ use crate::evidence::receipts::{Receipt, Receipts, TableHandNumber};
 use crate::ledger::{HandId, TableId};
 use crate::os::shell_quote;
 use crate::pb;
+use crate::pb::ErrorReason;
 
 const PAGE_SIZE: i32 = 1_000;
 
@@ -135,7 +136,7 @@ async fn report_hands_without_receipt<'a>(
     for player in receipts.players() {
         match search_player_hands(source, receipts, player, &mut found).await {
             Ok(()) => {}
-            Err(error) if error_reason(&error) == "NOT_AUTHENTICATED" => return Err(error),
+            Err(error) if error_reason(&error) == ErrorReason::NotAuthenticated => return Err(error),
             Err(error) => {
                 is_complete = false;
                 let why = format_error_chain(&error_hints::add_hint(error).await);
@@ -201,7 +202,7 @@ async fn search_player_hands<'a>(
 async fn fetch_page(source: &HandSource, request: pb::ListHandsRequest) -> anyhow::Result<pb::ListHandsResponse> {
     loop {
         let response = source.call(request.clone()).await;
-        if !has_error_reason(&response, "RATE_LIMITED") {
+        if !has_error_reason(&response, ErrorReason::RateLimited) {
             return response;
         }
         sleep(RETRY_DELAY).await;

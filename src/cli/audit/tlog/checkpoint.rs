@@ -9,9 +9,10 @@ use crate::cli::args::VerifierKeys;
 use crate::cli::args::access::AccessArgs;
 use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::warn;
-use crate::client::{Address, Client, FailedCall};
+use crate::client::{Address, Client, FailedCall, Reason};
 use crate::evidence::{Checkpoint, Verifier};
 use crate::pb;
+use crate::pb::ErrorReason;
 use crate::tlog::LogError;
 use crate::tlog::watcher::{Alarm, CheckpointResponse};
 
@@ -97,8 +98,10 @@ impl CheckpointClient {
                 CheckpointResponse::Signed { note: response.checkpoint, proof: response.consistency_proof },
                 response.verifier_keys.iter().filter_map(|key| key.parse().ok()).collect(),
             ),
-            Err(failed) if failed.reason == "LOG_NOT_SIGNED" => (CheckpointResponse::Unsigned, Vec::new()),
-            Err(failed) if failed.reason == "LOG_FORKED" => (CheckpointResponse::Forked(failed.message), Vec::new()),
+            Err(failed) if failed.reason == ErrorReason::LogNotSigned => (CheckpointResponse::Unsigned, Vec::new()),
+            Err(failed) if failed.reason == ErrorReason::LogForked => {
+                (CheckpointResponse::Forked(failed.message), Vec::new())
+            }
             Err(failed) => return Err(failed).with_context(|| format!("address {}", self.address)),
         };
         Ok(CheckpointReply { response, reported_keys })
@@ -108,7 +111,7 @@ impl CheckpointClient {
         let mut log = self.client.log.clone().max_decoding_message_size(MAX_RESPONSE_BYTES);
         let request = pb::GetCheckpointRequest { old_size: i64::try_from(old_size).unwrap_or(i64::MAX) };
         let result = tokio::time::timeout(TIMEOUT, log.get_checkpoint(request)).await.map_err(|_| FailedCall {
-            reason: "DEADLINE_EXCEEDED".to_owned(),
+            reason: Reason::DeadlineExceeded,
             again: true,
             message: format!("no response within {} seconds", TIMEOUT.as_secs()),
             facts: BTreeMap::new(),

@@ -13,6 +13,7 @@ use crate::cli::exit::{CLEAN, FINDING};
 use crate::cli::output::{format_error_chain, warn};
 use crate::client::FailedCall;
 use crate::pb;
+use crate::pb::ErrorReason;
 
 /// The subcommands of `report`.
 #[derive(Clone, Debug, clap::Subcommand)]
@@ -118,7 +119,9 @@ async fn rebuild(service: &ServiceArgs) -> anyhow::Result<u8> {
             say!("The service now builds the reports again. Until it is done, they warn that they are incomplete.");
             Ok(CLEAN)
         }
-        Err(error) if error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.reason == "LOG_FORKED") => {
+        Err(error)
+            if error.downcast_ref::<FailedCall>().is_some_and(|failed| failed.reason == ErrorReason::LogForked) =>
+        {
             warn(&format!("the reports are kept, because they cannot be rebuilt: {}", format_error_chain(&error)));
             warn("run `razz-dealer reconcile`. Then restore the log, or start a new one with `razz-dealer tlog start`");
             Ok(FINDING)

@@ -9,6 +9,7 @@ use crate::console::context::PageContext;
 use crate::console::html::{errors, format, terms};
 use crate::console::http::{self, PageResult};
 use crate::pb;
+use crate::pb::ErrorReason;
 
 /// Handles a button press at a table. The player ID in each request is the visitor's own, and never comes from the
 /// form.
@@ -66,7 +67,7 @@ async fn buy_in_or_rebuy(page: &PageContext, id: &str) -> PageResult<()> {
 
     let is_rebuy = page.params.get("move") == "rebuy";
     if let Err(problem) = move_chips_to_table(page, id, is_rebuy, amount).await {
-        if problem.reason == "BALANCE_TOO_LOW"
+        if problem.reason == ErrorReason::BalanceTooLow
             && let Some(settings) = &table.settings
             && let Some(balance) = action_bar::fetch_balance(page, &settings.currency).await
         {
@@ -97,7 +98,7 @@ async fn move_chips_up_to_balance(
         return Err(too_few_chips);
     }
     match move_chips_to_table(page, id, is_rebuy, balance.min(amount)).await {
-        Err(problem) if problem.reason == "BUY_IN_OUT_OF_RANGE" => Err(too_few_chips),
+        Err(problem) if problem.reason == ErrorReason::BuyInOutOfRange => Err(too_few_chips),
         result => result,
     }
 }
@@ -126,7 +127,11 @@ async fn move_chips_to_table(page: &PageContext, id: &str, is_rebuy: bool, amoun
 
     match result {
         // An earlier tap has already succeeded, with a different seat or amount.
-        Err(problem) if matches!(problem.reason.as_str(), "ALREADY_SEATED" | "REQUEST_ID_REUSED") => Ok(()),
+        Err(problem)
+            if matches!(problem.reason.stated(), ErrorReason::AlreadySeated | ErrorReason::RequestIdReused) =>
+        {
+            Ok(())
+        }
         result => result,
     }
 }

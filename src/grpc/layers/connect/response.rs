@@ -31,6 +31,7 @@ use crate::grpc::net::BoxFuture;
 use crate::grpc::net::memory::Budget;
 use crate::grpc::status;
 use crate::grpc::status::REASON_HEADER;
+use crate::pb::ErrorReason;
 
 /// The size of a piece of JSON. The transport asks for the next piece only when it has room for it.
 const PIECE_BYTES: usize = 8 * 1024;
@@ -301,7 +302,7 @@ fn find_reason(error: &Status) -> Option<&str> {
 
 /// If `error` is about the resume token, adds that the token came from a header and not from the body.
 pub(super) fn mention_event_id(error: Status) -> Status {
-    if find_reason(&error) != Some("RESUME_TOKEN_INVALID") {
+    if find_reason(&error) != Some(ErrorReason::ResumeTokenInvalid.name()) {
         return error;
     }
     let message = format!("{}. This request's token is the header Last-Event-ID", error.message());

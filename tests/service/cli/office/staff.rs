@@ -2,12 +2,12 @@
 
 use std::process::Stdio;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
 use serde_json::json;
 use support::command::lines_with_timeout;
 use support::errors::assert_error;
+use support::errors::reason;
 use support::requests::{self, ONE_HOUR, STAKES, TABLE};
 use support::wait::eventually;
 

@@ -12,11 +12,12 @@ mod systemd;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
 use sqlx::sqlite::SqliteConnectOptions;
 use sqlx::{ConnectOptions, Connection};
 use support::command::{OutputWithTimeout, Process, RunOutput, ServeProcess, command, run};
+use support::errors::reason;
 use support::six_max::{SixMaxTable, decode_view, void_latest_hand};
 use support::test_dealer::HOUR_MS;
 use support::wait::TIMEOUT;

@@ -1,9 +1,10 @@
 //! A request takes effect once, however often it is sent and whichever dealer receives it. A retry returns the current
 //! state. Of two different requests for the same change, only one succeeds.
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::lab::players::Bots;
 use razz_dealer::internal::store::Store;
+use support::errors::reason;
 use support::fleet::{Fleet, clients, shut_down};
 use support::records::{ComparableRecord, read_request_stream, read_table_and_hands, read_wallet};
 use support::six_max::{

@@ -1,8 +1,10 @@
 //! A dealer with a stale cache must accept every legal request, and reject only what the stored state forbids.
 
-use razz_dealer::internal::client::{Client, error_info_value, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::lab::players::Bots;
 use razz_dealer::pb;
+use support::errors::error_info_value;
+use support::errors::reason;
 use support::fleet::{Fleet, clients, shut_down};
 use support::six_max::{Request, SixMaxTable, next_request, send_ok, set_up_table, void_latest_hand};
 use support::test_dealer::HOUR_MS;

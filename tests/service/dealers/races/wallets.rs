@@ -74,7 +74,7 @@ async fn second_of_two_racing_spends_fails_with_balance_too_low() {
         };
         let is_balance_error = matches!(refused, DealerError::BalanceTooLow { balance: 0, .. });
         assert!(is_balance_error, "round {round}, {attempts:?}: {refused:?}");
-        assert_eq!(razz_dealer::internal::client::reason(&refused.into()), "BALANCE_TOO_LOW");
+        assert_eq!(support::errors::reason(&refused.into()), "BALANCE_TOO_LOW");
 
         undo(one, winner).await;
     }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::engine::Action;
 use razz_dealer::internal::store::postgres::{PostgresSettings, PostgresStore};
 use razz_dealer::internal::store::{Store, StoreError};
@@ -11,6 +10,7 @@ use razz_dealer::pb;
 use sqlx::{Connection, PgConnection};
 use support::command::ServeProcess;
 use support::database::{Database, run};
+use support::errors::reason;
 use support::errors::{DATABASE_UNAVAILABLE, NOT_ACKNOWLEDGED, assert_error, assert_error_in};
 use support::fleet::Fleet;
 use support::relay::{Relay, host_and_port};

@@ -2,13 +2,13 @@
 //! with a new field. The current build plays the role of the old dealers.
 
 use prost::Message;
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::record::{ChainedRecord, FORMAT, Stream};
 use razz_dealer::internal::store::Store;
 use razz_dealer::pb::record as pb;
 use sqlx::{Connection, PgConnection};
 use support::command::{self, Process};
 use support::database::run;
+use support::errors::reason;
 use support::fleet::{Fleet, stop_unheld};
 use support::journal::{self, Records};
 use support::payments::Payment;
@@ -105,7 +105,7 @@ async fn nothing_is_written_while_a_dealer_that_would_ignore_it_may_run() {
     client.wallets.deposit(support::requests::deposit(1, 5)).await.expect("a deposit");
     let entry = Payment::new(razz_dealer::pb::TransferType::Entry, "player-1", 5);
     let refusal = entry.clone().send(&mut client).await.expect_err("0.9.0 cannot read an entry");
-    assert_eq!(razz_dealer::internal::client::reason(&refusal), "UPGRADE_NOT_FINISHED");
+    assert_eq!(support::errors::reason(&refusal), "UPGRADE_NOT_FINISHED");
 
     assert_eq!(with_database(&["migrate", "--finish"]).code, Some(0));
     entry.send(&mut client).await.expect("an entry");

@@ -7,13 +7,14 @@ use std::io::Write;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::lab::players::{Bots, Dice};
 use razz_dealer::internal::ledger::TableId;
 use razz_dealer::internal::store::sqlite::SqliteStore;
 use razz_dealer::internal::store::{Position, Store};
 use razz_dealer::pb;
 use support::command::ServeProcess;
+use support::errors::reason;
 use support::journal::{self, Records};
 use support::six_max::{
     NO_DELAY, Reply, Request, SixMaxTable, clear_settle_time, decode_view, expected_retry_reply, send_ok,

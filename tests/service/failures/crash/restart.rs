@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::lab::players::{Bots, Dice};
 use support::command::run;
 use support::database::Cluster;
+use support::errors::reason;
 use support::six_max::{Reply, Request, SixMaxTable, next_request};
 use support::test_dealer::HOUR_MS;
 use support::wait::TIMEOUT;

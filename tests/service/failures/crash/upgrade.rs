@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use support::command::{Process, ServeProcess, command, command_for, free_address};
+use support::errors::reason;
 use support::fleet::{Fleet, stop_unheld};
 use support::six_max::{Request, SixMaxTable, send_ok, set_up_table};
 use support::test_dealer::HOUR_MS;

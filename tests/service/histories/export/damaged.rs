@@ -1,10 +1,11 @@
 //! Checks that an unreadable hand is reported, and does not prevent the export of other hands.
 
-use razz_dealer::internal::client::{error_info_value, reason};
 use razz_dealer::internal::dealer::TableRequest;
 use razz_dealer::internal::engine::{Action, Settings};
 use razz_dealer::pb::{self, ExportFormat};
 use support::command::run;
+use support::errors::error_info_value;
+use support::errors::reason;
 use support::on_both_stores;
 use support::requests::player;
 use support::test_dealer::{TABLE, TestDb, TestDealer, act, settings};

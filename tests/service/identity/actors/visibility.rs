@@ -1,9 +1,10 @@
 //! Tests, for every role, each output that can show who requested an action.
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::engine::Action;
 use razz_dealer::internal::identity::Role::{self, Auditor, Cashier, Operator, Player};
 use razz_dealer::pb;
+use support::errors::reason;
 use support::requests::{self as ask, TABLE, player};
 use support::wait::WithTimeout;
 use tonic::Status;

@@ -5,9 +5,10 @@ mod outsiders;
 mod removal;
 mod self_service;
 
-use razz_dealer::internal::client::{Client, reason};
+use razz_dealer::internal::client::Client;
 use razz_dealer::internal::identity::Role;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::requests::{ONE_HOUR, TABLE, create, deal, deposit, player, settings, take_seat, update, void};
 use tonic::Status;
 

@@ -2,12 +2,12 @@
 //! not stop the feed.
 
 use prost::Message;
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::engine::PlayerId;
 use razz_dealer::internal::evidence::{Leaf, Subject};
 use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self, UnreadableReason as Reason};
+use support::errors::reason;
 use support::requests::{deposit, player};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;

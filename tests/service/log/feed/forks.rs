@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::evidence::Frontier;
 use razz_dealer::pb;
+use support::errors::reason;
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 

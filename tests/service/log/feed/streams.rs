@@ -2,9 +2,9 @@
 
 use std::assert_matches;
 
-use razz_dealer::internal::client::reason;
 use razz_dealer::pb;
 use razz_dealer::pb::log_entry::Kind;
+use support::errors::reason;
 use support::http2::{RawClient, grpc_frame};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;

@@ -2,11 +2,11 @@
 //! which entry that is.
 
 use prost::Message;
-use razz_dealer::internal::client::reason;
 use razz_dealer::internal::evidence::{Leaf, Subject};
 use razz_dealer::internal::record::{Hash, Seq, Stream, chain};
 use razz_dealer::pb::log_entry::Kind;
 use razz_dealer::pb::{self};
+use support::errors::reason;
 use support::forger;
 use support::requests::{evidence, player, sit_in, sit_out};
 use support::test_dealer::TestDb;

@@ -177,7 +177,7 @@ async fn damaged_hand_does_not_keep_the_room_held() {
     assert_exit(&resumed, 0, &[&format!("hand {hand_id} is damaged"), "the hold has ended"]);
     let dealer = room.serve(&db);
     let refusal = dealer.client().await.dealer.get_hand(support::requests::get_hand(&hand_id, "")).await;
-    assert_eq!(razz_dealer::internal::client::reason(&refusal.expect_err("nobody can play it")), "RECORD_DAMAGED");
+    assert_eq!(support::errors::reason(&refusal.expect_err("nobody can play it")), "RECORD_DAMAGED");
 }
 
 async fn missing_unique_key_is_refused(db: &TestDb) {
