@@ -12,19 +12,33 @@ use tower::ServiceExt;
 
 use super::services::build_api_routes;
 use crate::dealer::Dealer;
-use crate::grpc::access::{Callers, RevocationPoller};
+use crate::grpc::access::{Callers, Repeated, RevocationPoller};
 use crate::identity::Caller;
+use crate::record::RECOVER;
 
 const BUFFER_BYTES: usize = 256 * 1024;
 
+/// Who makes the calls. Both may do everything.
+#[derive(Clone, Copy)]
+pub(crate) enum LocalCaller {
+    Anybody,
+    /// The records name `recover` as their caller, and are marked as repeated.
+    Restore,
+}
+
 /// Returns a function that opens a connection to the dealer's services. No other process can reach them.
-pub(crate) fn serve_in_process(dealer: &Arc<Dealer>) -> impl Fn() -> DuplexStream + Send + use<> {
+pub(crate) fn serve_in_process(dealer: &Arc<Dealer>, caller: LocalCaller) -> impl Fn() -> DuplexStream + Send + use<> {
     let revocations = RevocationPoller::new(Arc::clone(dealer), Arc::new(Callers::anybody()));
     let routes = build_api_routes(dealer, Arc::new(revocations)).prepare();
 
     move || {
-        let service = routes.clone().map_request(|mut request: Request<hyper::body::Incoming>| {
-            request.extensions_mut().insert(Arc::new(Caller::anybody()));
+        let service = routes.clone().map_request(move |mut request: Request<hyper::body::Incoming>| {
+            let mut identity = Caller::anybody();
+            if let LocalCaller::Restore = caller {
+                RECOVER.clone_into(&mut identity.name);
+                request.extensions_mut().insert(Repeated);
+            }
+            request.extensions_mut().insert(Arc::new(identity));
             request
         });
         let (client, server) = duplex(BUFFER_BYTES);

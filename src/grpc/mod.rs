@@ -21,18 +21,19 @@ pub use access::Callers;
 pub(crate) use convert::books::{books_row, currency_to_proto};
 pub(crate) use convert::staff::parse_reason as parse_staff_reason;
 pub(crate) use convert::{
-    actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_counts, audit_warnings,
+    BadRequest, actor_to_proto, audit_coverage, audit_findings, audit_summary, audit_warning_counts, audit_warnings,
     build_feed_response, payment_type,
 };
-pub(crate) use in_process::serve_in_process;
+pub(crate) use in_process::{LocalCaller, serve_in_process};
 pub(crate) use internal::*;
-pub(crate) use layers::connect::read_json::{Members as JsonMembers, read_members as read_json_members};
+pub(crate) use layers::connect::read_json::{
+    Members as JsonMembers, read_members as read_json_members, to_message as json_to_message,
+};
 pub use layers::limits::{Allowance, Allowances};
 pub(crate) use net::admission::max_connections_for;
 pub use net::tls::TlsFiles;
 pub use server::{ConnectionSettings, Incoming, serve};
 pub(crate) use server::{Server, serve_calls};
-pub(crate) use services::{Call, StaffClient};
 pub(crate) use site::PageServer;
 pub(crate) use status::dealer::NEEDS_OPERATOR;
 

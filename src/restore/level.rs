@@ -6,9 +6,10 @@ use std::time::{Duration, SystemTime};
 use serde::Deserialize;
 use serde::de::value::MapDeserializer;
 
+use super::calls::read_tables;
 use super::{Output, new_request_id};
-use crate::client::{FailedCall, Reason};
-use crate::grpc::{JsonMembers, StaffClient};
+use crate::client::{Client, FailedCall, Reason};
+use crate::grpc::JsonMembers;
 use crate::pb;
 
 #[derive(Debug, PartialEq, Eq, Deserialize)]
@@ -27,9 +28,9 @@ impl SetLevel {
     }
 
     /// Updates all open tables of the tournament. Play must be stopped, so that a repetition gives the same schedule.
-    pub async fn apply(&self, client: &StaffClient, out: &dyn Output) -> Result<(), FailedCall> {
+    pub async fn apply(&self, client: &Client, out: &dyn Output) -> Result<(), FailedCall> {
         let filter = pb::ListTablesRequest { currency: self.currency.clone(), ..Default::default() };
-        let tables = client.read_tables(filter).await?;
+        let tables = read_tables(client, filter).await?;
         let tables: Vec<_> =
             tables.iter().filter_map(|table| Some((table, table.settings.as_ref()?.tournament.as_ref()?))).collect();
 
@@ -41,7 +42,7 @@ impl SetLevel {
         // Check all tables before the first one is changed.
         let updates = tables.iter().map(|(table, tournament)| self.build_update(table, tournament));
         for update in updates.collect::<Result<Vec<_>, _>>()? {
-            let table = client.update_table(update).await?;
+            let table = client.tables.clone().update_table(update).await?.into_inner().table.unwrap_or_default();
             let level = table.level.unwrap_or_default();
             let minutes = (length(level.time_left).as_secs() + 30) / 60;
             say!(out, "table {}: level {}, minutes left: {minutes}", table.table_id, level.number);

@@ -6,10 +6,11 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use serde_json::value::RawValue;
 
+use super::calls::Call;
 use super::frame::{END, FrameLine, Origin};
 use super::level::SetLevel;
 use crate::dealer::InvalidFields;
-use crate::grpc::{Call, JsonMembers, read_json_members};
+use crate::grpc::{JsonMembers, read_json_members};
 use crate::os::input;
 use crate::text::{describe_lookalike, encoding};
 

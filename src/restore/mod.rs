@@ -17,6 +17,7 @@ macro_rules! say {
     };
 }
 
+mod calls;
 mod frame;
 pub(crate) mod hands;
 pub(crate) mod hold;

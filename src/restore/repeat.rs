@@ -6,10 +6,10 @@ use std::collections::HashMap;
 use prost::Message;
 use serde_json::json;
 
+use super::calls::{Call, read_table, read_tables};
 use super::lines::{Action, Line};
 use super::{LISTED_PREFIX, Output, SEAMLESS_REFERENCE};
-use crate::client::FailedCall;
-use crate::grpc::{Call, StaffClient};
+use crate::client::{Client, FailedCall};
 use crate::ledger::HOUSE;
 use crate::pb;
 use crate::pb::ErrorReason;
@@ -64,7 +64,7 @@ fn subject_of(line: &Line) -> Subject<'_> {
 /// earlier withdrawal. Payments into wallets also wait for every earlier seizure, because they may refund its chips.
 /// A prize waits for every earlier entry in its currency, or it would be paid with those of other tournaments.
 pub(super) async fn repeat_lines(
-    client: &StaffClient,
+    client: &Client,
     lines: &[Line],
     lock: &mut RestoreLock,
     out: &dyn Output,
@@ -114,7 +114,7 @@ pub(super) async fn repeat_lines(
     Ok(done)
 }
 
-async fn apply(client: &StaffClient, action: &Action, out: &dyn Output) -> Result<(), FailedCall> {
+async fn apply(client: &Client, action: &Action, out: &dyn Output) -> Result<(), FailedCall> {
     let call = match action {
         Action::Call(call) => call,
         Action::SetLevel(level) => return level.apply(client, out).await,
@@ -129,13 +129,13 @@ async fn apply(client: &StaffClient, action: &Action, out: &dyn Output) -> Resul
         }
         _ => false,
     };
-    match client.send(call.clone()).await.map_err(FailedCall::from) {
+    match call.clone().send(client.clone()).await.map_err(FailedCall::from) {
         Err(failure) if is_needless(failure.reason.stated()) => Ok(()),
         result => result,
     }
 }
 
-async fn report_rejection(client: &StaffClient, line: &Line, failure: &FailedCall, out: &dyn Output) {
+async fn report_rejection(client: &Client, line: &Line, failure: &FailedCall, out: &dyn Output) {
     let reason = failure.reason.to_string();
     let parts = [line.name(), &reason, &failure.message].into_iter().filter(|part| !part.is_empty());
     say!(out, "line {}: {}", line.number, escape_line(&parts.collect::<Vec<_>>().join(": ")));
@@ -177,11 +177,7 @@ impl Advice {
     }
 }
 
-async fn advise_on_rejection(
-    client: &StaffClient,
-    call: &Call,
-    reason: ErrorReason,
-) -> Result<Option<Advice>, FailedCall> {
+async fn advise_on_rejection(client: &Client, call: &Call, reason: ErrorReason) -> Result<Option<Advice>, FailedCall> {
     let (chips, advice) = match (reason, call) {
         (ErrorReason::BalanceTooLow, Call::Withdraw(request)) => {
             let chips = PlayerChips::read(client, &request.player_id, &request.currency).await?;
@@ -213,7 +209,7 @@ async fn advise_on_rejection(
             return Ok(Some(Advice::new(text)));
         }
         (ErrorReason::StillInHand, Call::LeaveSeat(request)) => {
-            return Ok(client.read_table(&request.table_id).await?.hand.as_ref().map(advise_on_open_hand));
+            return Ok(read_table(client, &request.table_id).await?.hand.as_ref().map(advise_on_open_hand));
         }
         _ => return Ok(None),
     };
@@ -227,8 +223,9 @@ struct PlayerChips {
 }
 
 impl PlayerChips {
-    async fn read(client: &StaffClient, player: &str, currency: &str) -> Result<PlayerChips, FailedCall> {
-        let balance = client.read_balance(player, currency).await?;
+    async fn read(client: &Client, player: &str, currency: &str) -> Result<PlayerChips, FailedCall> {
+        let request = pb::GetWalletRequest { player_id: player.to_owned(), currency: currency.to_owned() };
+        let balance = client.wallets.clone().get_wallet(request).await?.into_inner().wallet.unwrap_or_default().balance;
         if player == HOUSE {
             return Ok(PlayerChips { balance, tables: Vec::new() });
         }
@@ -236,7 +233,7 @@ impl PlayerChips {
         // Older releases could close a table at which players were seated.
         let (player_id, currency) = (player.to_owned(), currency.to_owned());
         let filter = pb::ListTablesRequest { player_id, currency, include_closed: true, ..Default::default() };
-        Ok(PlayerChips { balance, tables: client.read_tables(filter).await? })
+        Ok(PlayerChips { balance, tables: read_tables(client, filter).await? })
     }
 
     const fn advice_on_seats(&self) -> &'static str {

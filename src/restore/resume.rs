@@ -7,14 +7,16 @@ use std::sync::Arc;
 use anyhow::{Context, anyhow, bail};
 use serde_json::json;
 
+use super::calls::Call;
 use super::frame::Origin;
 use super::hands::{Plan, VOID_REASON, read_open_hands};
 use super::lines::{Action, Line, List};
 use super::{CALLER, LISTED_PREFIX, LOST_HANDS_WARNING, Outcome, Output, hold, repeat, stop};
+use crate::client::Client;
 use crate::dealer::{Dealer, DealerError, Decks, PendingStep};
 use crate::evidence::Signer;
 use crate::fairness::SealingKeys;
-use crate::grpc::{Call, StaffClient};
+use crate::grpc::{LocalCaller, serve_in_process};
 use crate::history::rfc3339;
 use crate::ledger::HandId;
 use crate::pb;
@@ -162,7 +164,7 @@ async fn repair(
         return Ok(Outcome::Unfinished);
     }
 
-    let client = StaffClient::new(Arc::clone(dealer), CALLER);
+    let client = Client::in_process(serve_in_process(dealer, LocalCaller::Restore));
     let done = repeat::repeat_lines(&client, lines, lock, out).await?;
     say!(out, "{done} of {} requests are done", lines.len());
     if done < lines.len() {

@@ -98,7 +98,7 @@ impl SourceArgs {
         let dealer = open_dealer(&url, &self.postgres, &self.keys, mode).await?;
         let log_keys = tlog::keys_for_store(&log_keys, dealer.store()).await;
         let dealer = Arc::new(dealer.with_log_keys(log_keys.with_context(|| format!("database {url}"))?));
-        let client = Client::in_process(grpc::serve_in_process(&dealer));
+        let client = Client::in_process(grpc::serve_in_process(&dealer, grpc::LocalCaller::Anybody));
         Ok(HandSource { client, location: Location::Database { dealer, url, has_deck_keys } })
     }
 }

@@ -13,14 +13,12 @@ mod report;
 mod sandbox;
 mod server;
 mod staff;
-mod staff_client;
 mod table;
 mod wallet;
 mod watch;
 
 use std::sync::Arc;
 
-pub(crate) use staff_client::{Call, StaffClient};
 use tonic::service::Routes;
 
 use super::access::RevocationPoller;
