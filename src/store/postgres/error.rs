@@ -59,7 +59,7 @@ pub(in crate::store) enum Failure {
     Refused(Refusal, StoreError),
     /// The statement did not take effect, and others on the same session would fail too. The session is read-only, has
     /// reached another server, has outdated prepared statements, or was ended before the statement began.
-    Unfit(StoreError),
+    UnusableSession(StoreError),
     /// The connection was lost or stopped responding, so the outcome is unknown.
     Lost(String),
 }
@@ -76,7 +76,7 @@ impl std::fmt::Display for Failure {
             Failure::Rejected(error)
             | Failure::NotExecuted(error)
             | Failure::Refused(_, error)
-            | Failure::Unfit(error) => error.fmt(f),
+            | Failure::UnusableSession(error) => error.fmt(f),
             Failure::Raced(why) => write!(f, "the statement conflicted with another session: {why}"),
             Failure::Locked => f.write_str("another session holds a lock"),
             Failure::Lost(why) => f.write_str(why),
@@ -103,7 +103,7 @@ impl Failure {
 
     /// Whether a pooler has sent the transaction to another server. It then does so for all of its connections.
     pub fn has_pooler_moved(&self) -> bool {
-        matches!(self, Failure::Unfit(StoreError::Unreachable(why)) if why == POOLER_MOVED)
+        matches!(self, Failure::UnusableSession(StoreError::Unreachable(why)) if why == POOLER_MOVED)
     }
 
     /// Whether other statements may fail too. A lock, a race, a damaged row or a rejected value affects only this one.
@@ -112,7 +112,7 @@ impl Failure {
             Failure::Rejected(error)
             | Failure::NotExecuted(error)
             | Failure::Refused(_, error)
-            | Failure::Unfit(error) => error.is_outage(),
+            | Failure::UnusableSession(error) => error.is_outage(),
             Failure::Raced(_) | Failure::Locked => false,
             Failure::Lost(_) => true,
         }
@@ -124,7 +124,7 @@ impl Failure {
             Failure::Rejected(error)
             | Failure::NotExecuted(error)
             | Failure::Refused(_, error)
-            | Failure::Unfit(error) => error,
+            | Failure::UnusableSession(error) => error,
             Failure::Raced(_) | Failure::Locked | Failure::Lost(_) => StoreError::Unreachable(self.to_string()),
         }
     }
@@ -135,7 +135,7 @@ impl Failure {
             Failure::Rejected(error)
             | Failure::NotExecuted(error)
             | Failure::Refused(_, error)
-            | Failure::Unfit(error) => error,
+            | Failure::UnusableSession(error) => error,
             Failure::Raced(_) => StoreError::Conflict,
             // A held lock is not an outage, because other commands can still proceed.
             Failure::Locked => StoreError::Busy,
@@ -154,7 +154,7 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
     // 25P03: the server ended a transaction that was idle for too long. 53300: the server has too many connections,
     // which a pooler reports on the first statement.
     if ["25P03", "53300"].contains(&database.code()) {
-        return Failure::Unfit(StoreError::Unreachable(database.message().to_owned()));
+        return Failure::UnusableSession(StoreError::Unreachable(database.message().to_owned()));
     }
 
     // The outcome is unknown: the server may have committed before it shut down, or before a pooler gave up on it.
@@ -165,13 +165,15 @@ fn classify_server_error(database: &PgDatabaseError) -> Failure {
     let message = || database.message().to_owned();
     match (database.code(), database.constraint().unwrap_or_default()) {
         ("22P02", _) if database.message().contains(POOLER_MOVED) => {
-            Failure::Unfit(StoreError::Unreachable(POOLER_MOVED.to_owned()))
+            Failure::UnusableSession(StoreError::Unreachable(POOLER_MOVED.to_owned()))
         }
         // The session is read-only, or its prepared statements are gone.
-        (code @ ("25006" | "26000" | "42P05"), _) => Failure::Unfit(error_for_sqlstate(code, database.message())),
+        (code @ ("25006" | "26000" | "42P05"), _) => {
+            Failure::UnusableSession(error_for_sqlstate(code, database.message()))
+        }
         // A change of the schema has outdated a prepared statement.
         (code @ "0A000", _) if database.routine() == Some("RevalidateCachedQuery") => {
-            Failure::Unfit(error_for_sqlstate(code, database.message()))
+            Failure::UnusableSession(error_for_sqlstate(code, database.message()))
         }
         ("0A000", _) => {
             let why = format!("{} (this server does not support the statement)", message());

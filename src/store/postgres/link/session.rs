@@ -66,7 +66,7 @@ pub(crate) const fn decide_disposal(failure: Option<&Failure>, is_replaced: bool
     match failure {
         _ if is_replaced => Disposal::Close,
         None => Disposal::Keep,
-        Some(Failure::Lost(_) | Failure::Unfit(_)) => Disposal::Close,
+        Some(Failure::Lost(_) | Failure::UnusableSession(_)) => Disposal::Close,
         Some(
             Failure::Rejected(_) | Failure::Raced(_) | Failure::Locked | Failure::NotExecuted(_) | Failure::Refused(..),
         ) => Disposal::RollBack,
