@@ -48,7 +48,6 @@ use crate::{os, telemetry};
     name = "razz-dealer",
     version,
     about = "Deals, referees and settles fixed-limit Razz for poker platforms over gRPC. Every deal can be proved.",
-    help_template = help::build_help_template(&Command::augment_subcommands(clap::Command::new(""))),
     after_help = "`razz-dealer COMMAND --help` explains a command.\n\n\
                   Exit codes: 0 success, 1 a problem was found, 2 invalid usage or unreadable input,\n\
                   3 something is unavailable.\n\n\

@@ -38,8 +38,9 @@ pub fn parse() -> Cli {
 }
 
 fn command_with_help(arguments: &[OsString]) -> clap::Command {
-    let command = help::organize_help(Cli::command());
-    if arguments.iter().any(|argument| argument == "-h") { help::shorten_option_help(command) } else { command }
+    let is_given = |word: &str| arguments.iter().any(|argument| argument == word);
+    let command = help::organize_help(Cli::command(), is_given);
+    if is_given("-h") { help::shorten_option_help(command) } else { command }
 }
 
 /// Prints the errors, and exits the process.

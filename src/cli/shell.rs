@@ -48,7 +48,7 @@ pub(super) fn print_completions(args: CompletionsArgs) -> u8 {
 pub(super) fn write_man_pages(args: &ManArgs) -> anyhow::Result<u8> {
     let place = || format!("folder {}", args.folder.display());
     std::fs::create_dir_all(&args.folder).with_context(place)?;
-    clap_mangen::generate_to(help::organize_help(Cli::command()), &args.folder).with_context(place)?;
+    clap_mangen::generate_to(help::organize_help(Cli::command(), |_| true), &args.folder).with_context(place)?;
     say!("{}", args.folder.join("razz-dealer.1").display());
     Ok(CLEAN)
 }

@@ -17,9 +17,13 @@ const HEADINGS: [(&str, &str); 7] = [
 /// Example command lines, one per line, without the program name.
 const EXAMPLES: &str = include_str!("examples.txt");
 
-/// Adds option headings and examples to each subcommand, and moves its detailed text from `-h` to `--help`.
-pub(super) fn organize_help(root: clap::Command) -> clap::Command {
-    root.mut_subcommands(|command| organize_subcommand("", command))
+/// Lists the subcommands under their headings. Adds option headings and examples to those that `is_wanted` names, and
+/// moves their detailed text from `-h` to `--help`. For all of them, that takes longer than most commands do.
+pub(super) fn organize_help(root: clap::Command, is_wanted: impl Fn(&str) -> bool) -> clap::Command {
+    let template = build_help_template(&root);
+    let organize =
+        |command: Command| if is_wanted(command.get_name()) { organize_subcommand("", command) } else { command };
+    root.help_template(template).mut_subcommands(organize)
 }
 
 fn organize_subcommand(parents: &str, command: clap::Command) -> clap::Command {
@@ -39,7 +43,7 @@ fn organize_subcommand(parents: &str, command: clap::Command) -> clap::Command {
 }
 
 /// Builds the top-level help template, which lists the subcommands under their headings.
-pub(super) fn build_help_template(commands: &clap::Command) -> StyledStr {
+fn build_help_template(commands: &clap::Command) -> StyledStr {
     let style = commands.get_styles().get_header().to_owned();
     let literal = commands.get_styles().get_literal().to_owned();
     let width = commands.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or_default();
