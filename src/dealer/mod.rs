@@ -128,9 +128,8 @@ impl Dealer {
     }
 
     /// Declares the cash currencies. Unless there are none, the dealer refuses deposits and cash tables in others.
-    #[doc(hidden)]
     #[must_use]
-    pub fn with_cash_currencies(self, currencies: impl IntoIterator<Item = Currency>) -> Dealer {
+    pub(crate) fn with_cash_currencies(self, currencies: impl IntoIterator<Item = Currency>) -> Dealer {
         Dealer { catalogue: Catalogue::new(currencies.into_iter().collect()), ..self }
     }
 
@@ -187,14 +186,12 @@ impl Dealer {
     }
 
     /// Returns the size of the table cache.
-    #[doc(hidden)]
-    pub fn cache_size(&self) -> CacheSize {
+    pub(crate) fn cache_size(&self) -> CacheSize {
         self.state.cache.size()
     }
 
     /// Whether the dealer has the sealing key with this ID.
-    #[doc(hidden)]
-    pub fn has_key(&self, id: &[u8]) -> bool {
+    pub(crate) fn has_key(&self, id: &[u8]) -> bool {
         self.state.keys.ids().any(|key| key.0 == id)
     }
 

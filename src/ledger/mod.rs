@@ -5,13 +5,13 @@ mod ids;
 mod results;
 mod transfers;
 
-pub(crate) use ids::POOL_IN_KEY;
 pub use ids::{HandId, Seq, TableId, WalletKey};
+pub(crate) use ids::{POOL_IN_KEY, PRIZE_POOL};
 pub(crate) use internal::*;
 
 /// What the tests need beyond the public API.
 pub(crate) mod internal {
-    pub use super::ids::{HOUSE, PRIZE_POOL};
+    pub use super::ids::HOUSE;
     pub use super::results::{PlayerResult, results};
     pub use super::transfers::{Party, Purpose, Transfer, TransferKind, transfer_of};
 }

@@ -15,14 +15,13 @@ pub struct DeckKey {
     pub is_retired: bool,
 }
 
-#[doc(hidden)]
 impl Dealer {
     /// Returns this dealer's keys, starting with the current one. The list ends with any missing keys: those that open
     /// hands need or earlier decks used, but that this dealer has not loaded.
     ///
     /// # Errors
     /// If the store cannot be read.
-    pub async fn deck_keys(&self) -> Result<Vec<DeckKey>, DealerError> {
+    pub(crate) async fn deck_keys(&self) -> Result<Vec<DeckKey>, DealerError> {
         let old = self.state.store.old_keys().await?;
         let in_use = self.state.store.keys_in_use().await?;
 

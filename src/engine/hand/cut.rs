@@ -33,7 +33,7 @@ impl Hand {
     }
 
     /// Returns the dealing order, or `None` if the deck has not been cut.
-    pub fn positions(&self) -> Option<&Positions> {
+    pub(crate) fn positions(&self) -> Option<&Positions> {
         self.cuts.as_ref()?.positions.as_ref()
     }
 }
