@@ -259,11 +259,16 @@ async fn confirmation_does_not_displace_the_check_for_locks() {
     let heartbeat = store.parts().heartbeat.expect("a heartbeat");
     let epoch = store.parts().stamps.read_instance().await.expect("an instance").epoch;
     let mut owner = PgConnection::connect(&database.owner_url()).await.expect("the server");
-    // The next regular check, which would hide the fault, is a second away after this one.
-    heartbeat.wait_for_beat().await.expect("nothing is locked");
+    let mut reader = PgConnection::connect(&database.owner_url()).await.expect("the server");
+    sqlx::raw_sql("BEGIN; LOCK tables").execute(&mut owner).await.expect("locked");
+    let unlock = async {
+        // After this check, the next regular one, which would hide the fault, is a second away.
+        eventually("a blocked read", async || heartbeat.wait_for_beat().await == Err(StoreError::Busy)).await;
+        owner.close().await.expect("unlocked");
+    };
+    tokio::join!(sqlx::raw_sql("TABLE tables").execute(&mut reader), unlock).0.expect("read");
 
-    sqlx::raw_sql("BEGIN; LOCK hand_records").execute(&mut owner).await.expect("locked");
     let (confirmed, checked) = tokio::join!(store.confirm(epoch), heartbeat.wait_for_beat());
 
-    assert_eq!((confirmed, checked), (Ok(()), Err(StoreError::Busy)));
+    assert_eq!((confirmed, checked), (Ok(()), Ok(())), "the check is new");
 }
