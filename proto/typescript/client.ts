@@ -1,5 +1,7 @@
 // Derives a typed method for each call from the descriptors.
 
+/// <reference lib="esnext.disposable" preserve="true" />
+
 import type { DescMethod, DescMethodStreaming, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { create, fromBinary, type MessageShape, toBinary } from "@bufbuild/protobuf";
 import { Caller, type CallOptions, type ClientOptions } from "./calls.js";
@@ -58,6 +60,8 @@ export type Client = CallMethods & {
   keepLease(): Promise<void>;
   /** Cancels all calls and streams, and closes the connections. */
   close(): void;
+  /** Calls `close` at the end of a `using` block. */
+  [Symbol.dispose](): void;
 };
 
 /** The methods by name while they are being built. The compiler cannot follow a loop over the descriptors. */
@@ -105,14 +109,16 @@ function listMethods(caller: Caller): UntypedMethods {
 export function makeClient(endpoints: Endpoints, clientOptions: ClientOptions, openFile?: OpenFile): Client {
   const caller = new Caller(endpoints, clientOptions);
   const lease = new LeaseKeeper(caller);
+  const close = () => {
+    lease.stop();
+    caller.close();
+  };
   return {
     ...callMethods(caller),
     each: listMethods(caller),
     cutDecks: (request, options) => cutDecks(caller, openFile, request, options),
     keepLease: () => lease.start(),
-    close: () => {
-      lease.stop();
-      caller.close();
-    },
+    close,
+    [Symbol.dispose]: close,
   } as Client;
 }

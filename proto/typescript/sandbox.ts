@@ -36,6 +36,8 @@ export interface Sandbox {
   readonly client: Client;
   /** Closes the client, and waits until the sandbox has exited. */
   close(): Promise<void>;
+  /** Calls `close` at the end of an `await using` block. */
+  [Symbol.asyncDispose](): Promise<void>;
 }
 
 /** The error for a sandbox that could not be started. */
@@ -160,7 +162,7 @@ export async function runSandbox(options: SandboxOptions, connect: (address: str
         client.close();
         return stop(child, STOP_MS);
       };
-      return { ...ready, client, close };
+      return { ...ready, client, close, [Symbol.asyncDispose]: close };
     } catch (error) {
       await stop(child, 0);
       throw error;

@@ -60,6 +60,19 @@ test("the command on the PATH takes options, and leaves nothing behind", async (
   equal(existsSync(`${cwd}/razz-dealer.exited`), true);
 });
 
+test("`using` closes a client, and `await using` a sandbox", async (t) => {
+  const folder = command(t, REAL);
+  {
+    await using sandbox = await startSandbox();
+    {
+      using client = sandbox.client;
+      await client.getServerInfo();
+    }
+    await rejects(sandbox.client.getServerInfo(), /closed/);
+  }
+  equal(existsSync(`${folder}/razz-dealer.exited`), true);
+});
+
 test("a program that forgets to close exits, and its sandbox stops", async (t) => {
   // An orphan keeps its process id until init reaps it, which some containers never do.
   const folder = command(t, `rm "$0.pid"; ${REAL}`);
