@@ -10,6 +10,7 @@ use tonic_prost::ProstCodec;
 
 use super::{Client, FailedCall, Reason};
 use crate::pb;
+use crate::pb::ErrorReason;
 
 /// The delay before the first attempt to resume. It doubles after each failure, up to `MAX_BACKOFF`.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(100);

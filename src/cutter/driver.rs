@@ -13,6 +13,7 @@ use crate::client::{Client, FailedCall, follow};
 use crate::engine::{Cut, PlayerId};
 use crate::ledger::TableId;
 use crate::pb;
+use crate::pb::ErrorReason;
 use crate::world::World;
 
 /// How long a stream may be silent before it counts as lost. This equals three heartbeat intervals.

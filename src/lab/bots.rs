@@ -12,7 +12,7 @@ use crate::cutter::{has_cut_time, spawn_bot_cutters};
 use crate::engine::PlayerId;
 use crate::ledger::TableId;
 use crate::pb;
-use crate::pb::Coded;
+use crate::pb::{Coded, ErrorReason};
 
 const BOT_IDS: [&str; 8] =
     ["bot-ada", "bot-bela", "bot-chen", "bot-dora", "bot-emil", "bot-fay", "bot-gus", "bot-hana"];

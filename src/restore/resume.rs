@@ -11,7 +11,7 @@ use super::calls::Call;
 use super::frame::Origin;
 use super::hands::{Plan, VOID_REASON, read_open_hands};
 use super::lines::{Action, Line, List};
-use super::{CALLER, LISTED_PREFIX, LOST_HANDS_WARNING, Outcome, Output, hold, repeat, stop};
+use super::{LISTED_PREFIX, LOST_HANDS_WARNING, Outcome, Output, hold, repeat, stop};
 use crate::client::Client;
 use crate::dealer::{Dealer, DealerError, Decks, PendingStep};
 use crate::evidence::Signer;

@@ -81,7 +81,7 @@ pub fn import_violations(path: &str, text: &str) -> Vec<(usize, String)> {
 type Imports = BTreeMap<Vec<String>, Vec<Vec<String>>>;
 
 fn read_imports(files: &[(String, String)]) -> Imports {
-    let sources = files.iter().filter(|(path, _)| path.starts_with("src/") && path.ends_with(".rs"));
+    let sources = files.iter().filter(|(path, _)| path.strip_circumfix("src/", ".rs").is_some());
     let read = |(path, text): &(String, String)| {
         let module = module_path(path);
         let mut text = text.replace("pub(in crate::", "pub(in ");

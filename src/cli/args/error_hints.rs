@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
-use crate::client::{Address, Code, Diagnosis, Tls, as_failed_call, diagnose, is_connection_loss};
+use crate::client::{Address, Code, Diagnosis, Reason, Tls, as_failed_call, diagnose, is_connection_loss};
 use crate::network::trust::SIGNATURE_ADVICE;
 use crate::os::input;
 use crate::pb::ErrorReason;

@@ -13,9 +13,7 @@ use crate::cli::args::times::{Period, Time, now_in};
 use crate::cli::args::{parse_currency, parse_player, parse_table, times};
 use crate::cli::exit::{CLEAN, UNUSABLE};
 use crate::cli::output::{format_error_chain, warn};
-use crate::client::{
-    FailedCall, {self},
-};
+use crate::client::FailedCall;
 use crate::engine::{Currency, Micros, PlayerId};
 use crate::ledger::TableId;
 use crate::os::files::PRIVATE_MODE;

@@ -110,7 +110,7 @@ impl Service {
         match error.downcast_ref().map(|failed: &FailedCall| failed.reason.stated()) {
             Some(ErrorReason::TableNotFound) => return Err(error),
             Some(ErrorReason::NotAllowed) => {
-                warn("check the table's ID: your role cannot see whether that table exists")
+                warn("check the table's ID: your role cannot see whether that table exists");
             }
             _ => {}
         }

@@ -12,10 +12,10 @@ use super::Plan;
 use super::connections::Connections;
 use super::journal::Journal;
 use super::report::Metrics;
-use crate::client::{Request, SuccessfulCall, view_of};
+use crate::client::{Reason, Request, SuccessfulCall, view_of};
 use crate::engine::{Action, Chips, Status, View};
 use crate::lab::players::{Bots, Dice};
-use crate::pb::{self, Coded};
+use crate::pb::{self, Coded, ErrorReason};
 use crate::world::World;
 
 const PLAYERS: i32 = 6;

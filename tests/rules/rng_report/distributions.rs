@@ -1,7 +1,7 @@
 //! Checks the distributions against values computed in Python from their closed-form formulas, with 60 digits of
 //! precision.
 
-use razz_dealer::internal::lab::shuffles::chance::{chi_square_tail, distance, distance_tail, normal_tail};
+use razz_dealer::internal::lab::shuffles::statistics::{chi_square_tail, distance, distance_tail, normal_tail};
 
 fn assert_close(found: f64, expected: f64, relative: f64) {
     assert!((found - expected).abs() <= expected * relative, "{found:e} should be {expected:e}");

@@ -18,6 +18,7 @@ use crate::engine::PlayerId;
 use crate::os::files::{AtomicFile, DEFAULT_MODE, PRIVATE_MODE};
 use crate::os::shell_quote;
 use crate::pb;
+use crate::pb::ErrorReason;
 
 /// The characters that are percent-encoded in file names, because a player ID can contain slashes.
 const ESCAPED_CHARS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');

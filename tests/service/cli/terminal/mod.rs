@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use razz_dealer::internal::cli::watch::draw::{Scene, draw};
 use razz_dealer::internal::client::Client;
-use razz_dealer::internal::lab::bots::step::{Step, next_step};
+use razz_dealer::internal::lab::bots::{Step, next_step};
 use razz_dealer::pb::{self, ActionType, HandPlayerStatus, HandStatus};
 use support::command::{Process, ServeProcess, command, run};
 use support::six_max::{NO_DELAY, SixMaxTable};
