@@ -3,6 +3,8 @@
 
 use std::path::Path;
 use std::time::Duration;
+use tokio::net::TcpStream;
+use tokio_rustls::rustls::NamedGroup;
 
 use razz_dealer::internal::client::Client;
 use razz_dealer::pb;
@@ -131,4 +133,18 @@ async fn stalled_or_plaintext_handshakes_do_not_delay_others() {
 
     timeout(Duration::from_secs(15), silent.join_all()).await.expect("it may not take longer");
     assert_eq!(serve.terminate(), Some(0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs openssl: tests/run"]
+async fn key_exchange_is_post_quantum_if_the_client_offers_that() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let authority = Authority::new(folder.path(), "ca");
+    let serve = serve_with_tls(folder.path(), &authority.sign("server", VALID_DAYS), &[]);
+    let socket = TcpStream::connect(serve.addr()).await.expect("a connection");
+
+    let stream = authority.connector().connect(serve.addr().ip().into(), socket).await.expect("a handshake");
+
+    let group = stream.get_ref().1.negotiated_key_exchange_group().expect("a group");
+    assert_eq!(group.name(), NamedGroup::X25519MLKEM768);
 }
