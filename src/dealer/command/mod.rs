@@ -1,8 +1,7 @@
 //! Executes requests that change state. This is the only write path.
 //!
-//! `hands`, `tables`, `new_terms`, `wallets`, `decks`, `staff`, `seizure`, `tournament`, `play_stop` and `scripts`
-//! contain the entry points. `execute` passes each request for a table through `decide`, `prepare` and `commit`.
-//! `retry` recognises a request that was already executed.
+//! `hands`, `tables`, `wallets`, `decks`, `staff`, `seizure`, `tournament` and `play_stop` contain the entry points.
+//! `execute` passes each request for a table through `decide`, `prepare` and `commit`.
 
 mod auto_commands;
 mod clock_copy;

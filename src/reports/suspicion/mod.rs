@@ -2,8 +2,8 @@
 //! public actions.
 //!
 //! `conduct` encodes the stored actions of a hand. `heads_up` extracts the heads-up spot, which is the part of the hand
-//! in which only two players remain. `signal` defines the signals that are counted in those spots, `model` predicts the
-//! counts, and `chance` computes how unlikely the actual counts are.
+//! in which only two players remain. `signal` defines the signals that are counted in those spots, and `model` predicts
+//! the counts and computes how unlikely the actual ones are.
 //!
 //! `docs/audit/fraud.md` describes the limits. After changing the method, update the rates on that page with
 //! `cargo bench -p razz-dealer-bench --bench cheaters`.

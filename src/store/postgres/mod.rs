@@ -5,8 +5,7 @@
 //!
 //! Each layer uses only those before it: `clock`, `error`, `settings`, `values` and `warnings`; then `link`; then
 //! `schema`; then `migrate`, `notify`, `read`, `snapshot` and `write`; then [`PostgresStore`], with its traits in
-//! `store`, `bulk_audit`, `catch_up`, `deck_keys`, `hand_sweep`, `log`, `reports`, `row_audit`, `staff`, `stamps`,
-//! `tournaments`, `wallet_lists` and `webhooks`.
+//! `store` and the other modules.
 
 mod audit;
 mod catch_up;

@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use async_trait::async_trait;
 use razz_dealer::internal::engine::{Micros, PlayerId, TournamentClock, TournamentKey};
 use razz_dealer::internal::store::staff::{
-    PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore,
+    PendingSuspension, StaffKind, StaffQuery, StaffRecord, StaffRequest, StaffStore, SuspensionCheck, SuspensionVerdict,
 };
-use razz_dealer::internal::store::suspension::{SuspensionCheck, SuspensionVerdict};
 use razz_dealer::internal::store::tournaments::ClockChange;
 use razz_dealer::internal::store::{Commit, Epoch, NewTransfer, StoreError};
 

@@ -1,4 +1,4 @@
-//! Knows which server is in use. `connect` opens sessions on it, and `beats` is the interface to the heartbeats.
+//! Knows which server is in use, opens sessions on it, and passes requests to the heartbeats.
 //!
 //! A single server is always used, unless its URL requires a primary. Otherwise `needs_primary` is set, and a server is
 //! used only while it confirms commits. A former primary cannot confirm commits, because they wait for a standby that
