@@ -13,7 +13,8 @@ from http.client import HTTPSConnection
 from pathlib import Path
 
 import support
-from support import CHART, MINIMAL, PATIENCE, Object, background, parse, pod_templates, render, run, wait_until
+from serving import wait_until
+from support import CHART, MINIMAL, PATIENCE, Object, background, parse, pod_templates, render, run
 
 LAST_RELEASE = Path("tests/compat/releases.txt").read_text().splitlines()[-1].split()[0]
 # The kinds of the Prometheus operator and cert-manager are not installed.
@@ -150,7 +151,7 @@ def main(folder: Path) -> None:
         background(folder / "apiserver.log", "kube-apiserver", *options) as server,
     ):
         cluster = Cluster(folder)
-        wait_until(cluster.is_ready, server)
+        wait_until(cluster.is_ready, process=server, pause=0.2)
         check_installation(cluster)
         check_upgrade(cluster, LAST_RELEASE)
 

@@ -7,7 +7,8 @@ import os
 import time
 
 from node import Node, start_node
-from support import BINARY, FREE_PORTS, PATIENCE, background, pod_templates, render, run, wait_until
+from serving import wait_until
+from support import BINARY, FREE_PORTS, PATIENCE, background, pod_templates, render, run
 
 REOPEN = "CREATE OR REPLACE FUNCTION razz_oldest_dealer() RETURNS bigint LANGUAGE sql IMMUTABLE RETURN 23"
 WAIT = "RAZZ_WAIT_FOR_OLD_DEALERS"
@@ -45,7 +46,7 @@ def main(node: Node) -> None:
                 assert is_finished(node)
                 node.sql(REOPEN)
                 with background(node.folder / "finish.log", *finish, **finish_env | {WAIT: "1"}) as job:
-                    wait_until(lambda: "(role dealer)" in node.read("finish.log"), job)
+                    wait_until(lambda: "(role dealer)" in node.read("finish.log"), process=job, pause=0.2)
                     time.sleep(2)
                     assert job.poll() is None and not is_finished(node)
                     dealer.terminate()

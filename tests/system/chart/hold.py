@@ -7,7 +7,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 from node import Node, start_node
-from support import BINARY, FREE_PORTS, PATIENCE, Object, attempt, background, pod_templates, render, run, wait_until
+from serving import wait_until
+from support import BINARY, FREE_PORTS, PATIENCE, Object, attempt, background, pod_templates, render, run
 
 DEPOSIT = '{"call": "Deposit", "playerId": "zoe", "amount": 5, "requestId": "bank-1"}'
 
@@ -48,7 +49,7 @@ class Pod:
     @contextmanager
     def held(self, cause: str) -> Iterator[subprocess.Popen[bytes]]:
         with background(self.node.folder / f"{self.name}.log", *self.command, **self.env) as dealer:
-            wait_until(lambda: re.search("(serving|held) address=.*\n", self.log()), dealer)
+            wait_until(lambda: re.search("(serving|held) address=.*\n", self.log()), process=dealer, pause=0.2)
             assert f'cause="{cause}"' in self.log()
             assert self.passes("livenessProbe") and not self.passes("readinessProbe")
             yield dealer
@@ -81,7 +82,7 @@ def check_honest_events(node: Node) -> None:
             second.play()
             run("tests/postgres", "crash", node.folder)
             run("tests/postgres", "promote", standby)
-            wait_until(lambda: second.passes("readinessProbe"), dealer)
+            wait_until(lambda: second.passes("readinessProbe"), process=dealer, pause=0.2)
             second.play()
             with third.serving():
                 third.play()
@@ -110,7 +111,7 @@ def check_witness(node: Node) -> None:
         pass
     with pod.held("lost") as dealer:
         assert pod.execute("recover", "--resume", "-", stdin="\n").returncode == 0
-        wait_until(lambda: pod.passes("readinessProbe"), dealer)
+        wait_until(lambda: pod.passes("readinessProbe"), process=dealer, pause=0.2)
     print("ok: a pod's witness outlives its container")
 
 
@@ -127,8 +128,8 @@ def check_hold_value(node: Node) -> None:
         resumed = first.execute("recover", "--resume", "-", stdin=DEPOSIT)
 
         assert resumed.returncode == 0 and "play is stopped" in resumed.stdout, resumed
-        wait_until(lambda: first.passes("readinessProbe"), dealer)
-        wait_until(lambda: second.passes("readinessProbe"), other)
+        wait_until(lambda: first.passes("readinessProbe"), process=dealer, pause=0.2)
+        wait_until(lambda: second.passes("readinessProbe"), process=other, pause=0.2)
     assert node.sql("SELECT balance FROM wallets WHERE player = 'zoe'") == "5"
     node.run_job(pods["razz-migrate"])
     with Pod(node, "later", pods["razz"]).serving():

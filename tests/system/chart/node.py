@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from support import BINARY, Object, background, run, wait_until
+from serving import wait_until
+from support import BINARY, Object, background, run
 
 
 class Node:
@@ -85,7 +86,7 @@ class Node:
         """Runs a dealer that must never be held."""
         log = self.folder / f"{name}.log"
         with background(log, *command, **env) as dealer:
-            wait_until(lambda: re.search("(serving|held) address", log.read_text()), dealer)
+            wait_until(lambda: re.search("(serving|held) address", log.read_text()), process=dealer, pause=0.2)
             assert "held address" not in log.read_text()
             yield dealer
             assert "held address" not in log.read_text()

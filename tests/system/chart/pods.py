@@ -10,7 +10,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from node import Node, start_node
-from support import BINARY, PATIENCE, Object, attempt, pod_templates, render, run, start_loopback, wait_until
+from serving import wait_until
+from support import BINARY, PATIENCE, Object, attempt, pod_templates, render, run, start_loopback
 
 IPV4, IPV6 = "127.0.0.1", "::1"
 PREFER: Object = {"service": {"ipFamilyPolicy": "PreferDualStack"}}
@@ -94,10 +95,10 @@ def check_dealer(node: Node, pod: Object, served: list[str], posts: list[bytes])
         startup = ports[container["startupProbe"]["tcpSocket"]["port"]]
         assert [host for host in (IPV4, IPV6) if accepts(host, startup)] == served
         probes = [container[probe]["exec"]["command"][1:] for probe in ("livenessProbe", "readinessProbe")]
-        wait_until(lambda: all(attempt(BINARY, *probe, **env).returncode == 0 for probe in probes), dealer)
+        wait_until(lambda: all(attempt(BINARY, *probe, **env).returncode == 0 for probe in probes), process=dealer)
         for host in served:
             check_listeners(node, host, ports)
-        wait_until(lambda: posts, dealer)
+        wait_until(lambda: posts, process=dealer, pause=0.2)
         dealer.terminate()
         assert dealer.wait(PATIENCE) == 0
 

@@ -3,8 +3,7 @@
 import json
 import os
 import subprocess
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -45,14 +44,6 @@ def background(log: Path, *command: str | Path, **env: str) -> Iterator[subproce
             raise
         finally:
             process.kill()
-
-
-def wait_until(condition: Callable[[], object], process: subprocess.Popen[bytes]) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        assert process.poll() is None, f"{process.args!r} has exited"
-        assert time.monotonic() < deadline, f"timed out waiting for {process.args!r}"
-        time.sleep(0.2)
 
 
 def start_loopback() -> None:

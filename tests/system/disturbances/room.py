@@ -17,6 +17,8 @@ from threading import Thread
 from urllib.parse import urlsplit
 from uuid import uuid4
 
+from serving import wait_until
+
 DEALER = os.environ["RAZZ_DEALER"]
 SERVER = urlsplit(os.environ["RAZZ_TEST_POSTGRES_URL"])
 # A Unix socket is the only way out of the namespace.
@@ -42,10 +44,7 @@ def run(*command: str, seconds: int = PATIENCE_SECONDS) -> str:
 
 
 def eventually(what: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not holds():
-        assert time.monotonic() < deadline, f"waited {PATIENCE_SECONDS} s for {what}"
-        time.sleep(0.2)
+    wait_until(holds, f"the test sees {what}", seconds=PATIENCE_SECONDS, pause=0.2)
 
 
 def address_of(dealer: int) -> str:

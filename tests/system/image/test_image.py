@@ -3,7 +3,6 @@
 import re
 import shutil
 import subprocess
-import time
 import unittest
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -13,6 +12,7 @@ from urllib.parse import urlsplit
 
 import yaml
 from images import BASE, CLONE, ROOT, SCRATCH, TIMEOUT, CommandError, Container, build, make_base, make_clone, run
+from serving import Failed, wait_until
 
 SERVICES = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text())["services"]
 
@@ -49,13 +49,15 @@ def running(command: list[str]) -> Iterator[subprocess.Popen[bytes]]:
 
 def wait_for(command: list[str], text: str, process: subprocess.Popen[bytes]) -> None:
     """Polls while the process runs, until the command succeeds and prints this text."""
-    deadline = time.monotonic() + TIMEOUT
-    while True:
+
+    def prints_text() -> bool:
         result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
-        if result.returncode == 0 and text in result.stdout:
-            return
-        assert result.returncode != 2 and process.poll() is None and time.monotonic() < deadline, result
-        time.sleep(0.5)
+        assert result.returncode != 2, result
+        if result.returncode != 0 or text not in result.stdout:
+            raise Failed(result)
+        return True
+
+    wait_until(prints_text, process=process, seconds=TIMEOUT, pause=0.5)
 
 
 class Image(unittest.TestCase):

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from programs import PATIENCE, Failed, start_program, wait_until
+from serving import SERVING, wait_for_text
 
 Json = dict[str, Any]
 PLAYERS = ("ann", "bob")
@@ -124,8 +125,8 @@ class Dealer(Client):
         self.login = login
         self.process = start_program(stack, log, *command, "--listen", "127.0.0.1:0")
 
-        serving = wait_until(f"{login} starts", lambda: re.search(r"serving.*127\.0\.0\.1:(\d+)", log.read_text()))
-        super().__init__("127.0.0.1", int(serving[1]), token)
+        host, port = wait_for_text(log, SERVING, self.process, PATIENCE)[1].split(":")
+        super().__init__(host, int(port), token)
         wait_until(f"{login} is ready", self.is_ready)
 
     def stop(self) -> None:

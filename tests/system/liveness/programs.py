@@ -5,22 +5,20 @@ import shutil
 import subprocess
 import tempfile
 import threading
-import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, TypeVar
 
+import serving
+from serving import Failed as Failed
+
 # The seconds for which the test waits for a condition. A test that passes never waits that long.
 PATIENCE = 90
 # Postgres and pgbouncer refuse to run as root.
 AS_POSTGRES: dict[str, Any] = {"user": "postgres", "group": "postgres"} if os.getuid() == 0 else {}
 T = TypeVar("T")
-
-
-class Failed(Exception):
-    """A call, a statement or a program has failed."""
 
 
 def say(text: str) -> None:
@@ -36,18 +34,7 @@ def attempt(work: Callable[[], T]) -> T | None:
 
 def wait_until(what: str, condition: Callable[[], T | None]) -> T:
     """Returns the first true result of the condition. It may fail until then."""
-    deadline = time.monotonic() + PATIENCE
-    while True:
-        cause = ""
-        try:
-            if result := condition():
-                return result
-        except Failed as error:
-            cause = f": {error}"
-
-        if time.monotonic() > deadline:
-            raise Failed(f"timed out waiting until {what}{cause}")
-        time.sleep(0.3)
+    return serving.wait_until(condition, what, seconds=PATIENCE, pause=0.3)
 
 
 def new_folder(stack: ExitStack, parent: Path | None = None) -> Path:

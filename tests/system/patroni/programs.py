@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import time
 from collections.abc import Callable, Iterable
 from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection
@@ -10,6 +9,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 import psutil
+import serving
 
 PATIENCE = 240
 Json = dict[str, Any]
@@ -17,11 +17,7 @@ T = TypeVar("T")
 
 
 def wait_until(what: str, condition: Callable[[], T | None], seconds: float = PATIENCE) -> T:
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"timed out waiting until {what}"
-        time.sleep(0.5)
-    return result
+    return serving.wait_until(condition, what, seconds=seconds, pause=0.5)
 
 
 def run_program(*command: str) -> str:

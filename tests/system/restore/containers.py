@@ -7,6 +7,7 @@ import shutil
 import yaml
 from node import Node, start_node
 from released import NEWEST, OLDEST, administer, install
+from serving import wait_until
 from support import MINIMAL, run
 from terminal import (
     LIST,
@@ -19,7 +20,6 @@ from terminal import (
     blocks,
     held_address_in,
     section,
-    wait_for,
 )
 
 COMPOSE_PAGE = (ROOT / "docs/operate/containers.md").read_text()
@@ -51,8 +51,8 @@ def resume_play(terminal: Terminal, commands: str, operator: str, log_name: str)
 
     terminal.run(commands)
 
-    wait_for(lambda: not dealer.is_stopped())
-    wait_for(lambda: log_name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
+    wait_until(lambda: not dealer.is_stopped())
+    wait_until(lambda: log_name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
 
 
 def check_new_log_key(terminal: Terminal, server: Node) -> None:

@@ -4,8 +4,9 @@ from datetime import UTC, datetime
 from uuid import uuid4
 
 from incident import ODD_ID, back_up, balance, newest_hand, read_table, start_room, suggested_lines
+from serving import wait_until
 from support import Object
-from terminal import LIST, STOP, Client, Terminal, block, wait_for
+from terminal import LIST, STOP, Client, Terminal, block
 
 STACK, ANTE, SMALLER_STACK = 1000, 2, 200
 STAKES = {"smallBet": 20, "ante": ANTE}
@@ -195,7 +196,7 @@ def check(terminal: Terminal) -> None:
     back_up(terminal)
     room.leave_between_hands()
     room.leave_after_hands()
-    wait_for(lambda: not room.seated("idle") and not room.seated("closed since"))
+    wait_until(lambda: not room.seated("idle") and not room.seated("closed since"))
     room.restore()
 
     seamless_and_unknown_currencies_are_rejected(room)

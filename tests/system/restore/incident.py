@@ -6,8 +6,9 @@ import time
 from datetime import UTC, datetime
 from uuid import uuid4
 
+from serving import wait_until
 from support import Object
-from terminal import RESUME_PLAY, ROOT, STOP, Client, Terminal, block, held_address_in, wait_for
+from terminal import RESUME_PLAY, ROOT, STOP, Client, Terminal, block, held_address_in
 
 BACKUP_PAGE = (ROOT / "docs/operate/backup.md").read_text()
 # These must arrive unchanged through SQL, CSV, JSON and the shell.
@@ -110,11 +111,11 @@ class Incident:
         self.dealer.call("TableService/SitOut", tableId=self.cup[0], playerId="gus")
         self.dealer.call("WalletService/Deposit", playerId="fay", amount=100)
         self.suspend("fay", "review", blockWithdrawals=True)
-        wait_for(lambda: hands_at(self.dealer, self.cash) and hands_at(self.dealer, self.raked_table))
+        wait_until(lambda: hands_at(self.dealer, self.cash) and hands_at(self.dealer, self.raked_table))
         for player in ("jim", "kim"):
             self.dealer.call("TableService/LeaveSeat", tableId=self.raked_table, playerId=player, afterHand=True)
-        wait_for(lambda: self.terminal.count("tables WHERE rake > 0"))
-        wait_for(lambda: self.terminal.count("tournament_clocks WHERE currency = 'safe-cup' AND alive_at > 0"))
+        wait_until(lambda: self.terminal.count("tables WHERE rake > 0"))
+        wait_until(lambda: self.terminal.count("tournament_clocks WHERE currency = 'safe-cup' AND alive_at > 0"))
 
     def suspend(self, player: str, case: str, **options: bool) -> None:
         self.dealer.call("StaffService/SuspendPlayer", playerId=player, caseId=case, reason=ODD_TEXT, **options)
@@ -144,7 +145,7 @@ class Incident:
         call("StaffService/PauseTournament", tableId=self.lost_table, reason=ODD_TEXT)
         call("StaffService/StopPlay", reason="A drill")
         call("StaffService/ResumePlay")
-        wait_for(lambda: hands_at(self.dealer, self.cup[0]) > hands)
+        wait_until(lambda: hands_at(self.dealer, self.cup[0]) > hands)
         self.cup_hands = hands_at(self.dealer, self.cup[0])
 
     def restore(self) -> None:
@@ -196,7 +197,7 @@ class Incident:
 
     def stopped_levels(self, dealer: Client, stopped_by: datetime) -> list[Object]:
         table_ids = [*self.cup, self.safe_cup]
-        wait_for(lambda: all(read_table(dealer, table_id)["level"].get("paused") for table_id in table_ids))
+        wait_until(lambda: all(read_table(dealer, table_id)["level"].get("paused") for table_id in table_ids))
         tables = [read_table(dealer, table_id) for table_id in table_ids]
         for table in tables:
             assert datetime.fromisoformat(table["settings"]["tournament"]["pauseTime"]) <= stopped_by
@@ -245,8 +246,8 @@ class Incident:
 
     def check_play_continues(self, dealt: dict[str, int]) -> None:
         dealer, terminal = self.dealer, self.terminal
-        wait_for(lambda: all(hands_at(dealer, table_id) > count for table_id, count in dealt.items()))
-        wait_for(lambda: "nextLevelTime" in read_table(dealer, self.safe_cup)["level"])
+        wait_until(lambda: all(hands_at(dealer, table_id) > count for table_id, count in dealt.items()))
+        wait_until(lambda: "nextLevelTime" in read_table(dealer, self.safe_cup)["level"])
         assert read_table(dealer, self.cup[0])["level"]["number"] == 1
         assert read_table(dealer, self.late_cup)["level"]["paused"]
         assert {player["playerId"] for player in newest_hand(dealer, self.cash)["players"]} == {"ann", "dan"}

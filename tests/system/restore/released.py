@@ -9,6 +9,7 @@ from pathlib import Path
 
 from incident import balance
 from node import Node
+from serving import wait_until
 from support import run
 from terminal import (
     HOLD,
@@ -22,7 +23,6 @@ from terminal import (
     Terminal,
     block,
     blocks,
-    wait_for,
 )
 
 OLDEST, NEWEST = (ROOT / "tests/compat/releases" / commit for commit in ("380791b", "f8e0dd4"))
@@ -97,8 +97,8 @@ def finish(terminal: Terminal, stolen: str, log_name: str) -> Client:
 
     terminal.run(RESUME_PLAY)
 
-    wait_for(lambda: not dealer.is_stopped())
-    wait_for(lambda: log_name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
+    wait_until(lambda: not dealer.is_stopped())
+    wait_until(lambda: log_name in json.dumps(dealer.attempt("LogService/GetCheckpoint")[1].get("checkpoint")))
     return dealer
 
 

@@ -16,8 +16,9 @@ from pathlib import Path
 
 import yaml
 from node import Node
+from serving import wait_until
 from support import BINARY, FREE_PORTS, Object, parse, pod_templates, run
-from terminal import ROOT, address_in, wait_for
+from terminal import ROOT, address_in
 
 HERE = Path.cwd()
 SERVER = os.environ["SERVER"]
@@ -34,7 +35,7 @@ def start(command: list[str], env: dict[str, str]) -> None:
     with LOG.open("w") as log:
         fcntl.flock(log, fcntl.LOCK_EX | fcntl.LOCK_NB)
         dealer = subprocess.Popen(command, env=env | FREE_PORTS, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-    wait_for(lambda: dealer.poll() is not None or re.search("(serving|held) address=", LOG.read_text()))
+    wait_until(lambda: dealer.poll() is not None or re.search("(serving|held) address=", LOG.read_text()))
     if dealer.returncode is None:
         PROCESS.write_text(str(dealer.pid))
 

@@ -15,8 +15,6 @@ import subprocess
 import sys
 import tempfile
 import textwrap
-import time
-from collections.abc import Callable
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 from pathlib import Path
@@ -24,6 +22,7 @@ from typing import TypeVar
 from uuid import uuid4
 
 from node import Node
+from serving import wait_until
 from support import BINARY, PATIENCE, Object
 
 T = TypeVar("T")
@@ -50,25 +49,17 @@ def blocks(title: str, page: str = PAGE) -> list[str]:
 STOP, NAME_DATABASES, LOAD, HOLD, LIST, REPEAT, START, RESUME_PLAY = blocks("The steps")
 
 
-def wait_for(condition: Callable[[], T | None]) -> T:
-    deadline = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.02)
-    return result
-
-
 def address_in(log: Path) -> str:
     """Waits until the dealer that writes this log serves."""
-    wait_for(log.exists)
-    found = wait_for(lambda: re.search(r"(?m)serving address=(\S+)\s|^(razz-dealer|error): ", log.read_text()))
+    wait_until(log.exists)
+    found = wait_until(lambda: re.search(r"(?m)serving address=(\S+)\s|^(razz-dealer|error): ", log.read_text()))
     assert found[1], log.read_text()
     return found[1]
 
 
 def held_address_in(log: Path) -> str:
     """Waits until the dealer that writes this log says that the room is held."""
-    return wait_for(lambda: re.search(r"held address=(\S+)\s", log.read_text()))[1]
+    return wait_until(lambda: re.search(r"held address=(\S+)\s", log.read_text()))[1]
 
 
 class Client:
@@ -138,7 +129,7 @@ class Terminal(ExitStack):
         (self.folder / "commands").write_text(chains)
         assert self.bash.stdin
         self.bash.stdin.write(b"failure=0; . ./commands </dev/null >out 2>err || failure=$?; echo $failure >status\n")
-        wait_for(lambda: status.read_text() or self.bash.poll() is not None)
+        wait_until(lambda: status.read_text() or self.bash.poll() is not None)
         assert self.read("status") == str(exit_code), "\n".join([commands, self.read("out"), self.read("err")])
         return self.read("out")
 

@@ -8,12 +8,10 @@ import time
 import uuid
 from pathlib import Path
 
+from serving import Failed, wait_until
+
 PATIENCE = 600
 KERNEL_OPTIONS = "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet mitigations=off no_timer_check cryptomgr.notests"
-
-
-class Failed(Exception):
-    """A script has failed, or a condition never held."""
 
 
 class Guest:
@@ -113,11 +111,7 @@ class Guest:
         return self.attempt(stop_at_failure(script))[0] == 0
 
     def wait_until(self, script: str, patience: float = PATIENCE / 4) -> None:
-        deadline = time.monotonic() + patience
-        while not self.succeeds(script):
-            if time.monotonic() > deadline:
-                raise Failed(f"this never succeeded: {script}")
-            time.sleep(0.5)
+        wait_until(lambda: self.succeeds(script), f"this succeeds: {script}", seconds=patience, pause=0.5)
 
 
 def stop_at_failure(script: str) -> str:

@@ -8,8 +8,9 @@ import tempfile
 import time
 from pathlib import Path
 
-from guest import Failed, Guest
+from guest import Guest
 from room import CLIENT, DEALER, FOLDER, ROOT, TIME_LIMITS, Room, blocks, call, passwords
+from serving import Failed
 
 # More than a command syncs one by one.
 EXPORTED_HANDS = 110

@@ -6,7 +6,6 @@ import os
 import re
 import subprocess
 import tempfile
-import time
 from contextlib import closing, contextmanager
 from functools import cache
 from http.client import HTTPConnection
@@ -14,6 +13,7 @@ from pathlib import Path
 from uuid import uuid4
 
 from harness.keys import DECK_KEY, LOG_SECRET, key_line, log_key_line
+from serving import serving, wait_until
 
 ROOT = Path(__file__).resolve().parents[3]
 VIEWS = ROOT / "deploy/views.sql"
@@ -39,14 +39,6 @@ def run(*command, stdin=""):
 
 def psql(url, script, *options):
     return run("psql", url, "-X", "--quiet", "--set=ON_ERROR_STOP=1", *options, stdin=script)
-
-
-def wait_for(what, probe):
-    deadline = time.monotonic() + PATIENCE_S
-    while not (found := probe()):
-        assert time.monotonic() < deadline, f"timed out waiting for {what}"
-        time.sleep(0.05)
-    return found
 
 
 def manual_block(text):
@@ -137,7 +129,7 @@ class Dealer:
         return run(BINARY, *arguments, "--connect", self.address, "--token-file", self.token_file)
 
     def wait_for_reports(self):
-        wait_for("the reports", lambda: self.call("ReportService/GetRakeReport")["coverage"]["pendingCount"] == "0")
+        wait_until(lambda: self.call("ReportService/GetRakeReport")["coverage"]["pendingCount"] == "0")
 
 
 def write_keys(folder):
@@ -157,19 +149,8 @@ def serve(database):
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         write_keys(folder)
-        log = folder / "log"
         command = [BINARY, "serve", "--listen=127.0.0.1:0", "--database", database.dealer, "--http-json"]
         command.append("--witness-file=none")
         command += ["--tlog-key-file=tlog.key", "--token-keys=jwks.json"]
-        with log.open("w") as output:
-            process = subprocess.Popen(command, cwd=folder, env=ENVIRONMENT, stdout=output, stderr=output)
-
-        def find_address():
-            assert process.poll() is None, f"the dealer did not start: {log.read_text()}"
-            return re.search(r"address=(127\.0\.0\.1:\d+)\b.*\n", log.read_text())
-
-        try:
-            yield Dealer(wait_for("the dealer", find_address)[1], folder / "token")
-        finally:
-            process.kill()
-            process.wait()
+        with serving(command, cwd=folder, env=ENVIRONMENT) as (address, _):
+            yield Dealer(address, folder / "token")

@@ -3,7 +3,8 @@
 from functools import cache
 from uuid import uuid4
 
-from fixtures import Database, serve, wait_for
+from fixtures import Database, serve
+from serving import wait_until
 
 # A player takes the first of these actions that is legal.
 PASSIVE = ("CHECK", "CALL", "BRING_IN", "MUCK", "SHOW")
@@ -45,7 +46,7 @@ def wait_until_settled(dealer, hand):
     def is_settled():
         return dealer.call("DealerService/GetHand", hand_id=hand["handId"])["hand"]["status"] == "HAND_STATUS_SETTLED"
 
-    wait_for("the end of a hand", is_settled)
+    wait_until(is_settled, "the hand ends")
 
 
 def play_hands(dealer):
@@ -62,7 +63,7 @@ def play_hands(dealer):
     away = act(dealer, deal(dealer, TWO_PLAYERS), AGGRESSIVE)
     leaver = {"table_id": away["tableId"], "player_id": away["turn"]["playerId"]}
     dealer.change("TableService/LeaveSeat", after_hand=True, **leaver)
-    wait_for("the cash-out", lambda: len(dealer.list("WalletService/ListTransfers", "transfers", **leaver)) == 2)
+    wait_until(lambda: len(dealer.list("WalletService/ListTransfers", "transfers", **leaver)) == 2)
 
     voided = play(dealer, deal(dealer, TWO_PLAYERS, settle_after="86400s"), AGGRESSIVE)
     dealer.change("DealerService/VoidHand", hand_id=voided["handId"], reason="Zoë's complaint")
