@@ -33,8 +33,9 @@ const APP_LOG: &str = "trace,sqlx=trace";
 
 /// Returns the number of hands and the log filter for a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number
 /// of hands in the long one, and is 150 under `tests/run --long`. It is left out unless it has more hands.
+/// A run needs at least five hands, because an auditor opens every fifth deck.
 fn comparisons(usual: u64) -> Vec<(u64, &'static str)> {
-    let many = support::sample::size("RAZZ_LEAK_HANDS", 4, usual);
+    let many = support::sample::size("RAZZ_LEAK_HANDS", 5, usual);
     if many > usual { vec![(usual, FULL_LOG), (many, APP_LOG)] } else { vec![(many, FULL_LOG)] }
 }
 
