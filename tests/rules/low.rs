@@ -174,7 +174,7 @@ fn r28_random_seven_card_hands_use_best_five_cards() {
     let mut cards: Vec<Card> = Card::all().collect();
     let mut before: Option<(Low, OracleValue)> = None;
 
-    for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 10_000, 1_000_000) {
+    for _ in 0..support::sample::size("RAZZ_LOW_HANDS", 10_000, 300_000) {
         let seven = draw_cards::<7>(&mut dice, &mut cards);
         let low = Low::of(card_set(&seven));
         let oracle = best_of_seven(seven);

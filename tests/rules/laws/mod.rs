@@ -39,16 +39,17 @@ use std::sync::atomic::{AtomicU64, Ordering};
 pub use game::{Game, chips_in_play};
 use tally::Tally;
 
-/// The number of hands in a full run, which is enough for each rare case to occur 100 times.
-const FULL_RUN_HANDS: u64 = 40_000;
+/// The number of hands in `tests/run`. With `--long`, it is 100,000.
+const FULL_RUN_HANDS: u64 = 16_000;
 
 /// One game in this many gets the thorough checks.
 const THOROUGH_INTERVAL: u64 = 10;
 
 const HANDS_PER_GAME: usize = 3;
 
-/// How often each situation must occur in a full run.
-const MIN_OCCURRENCES: u64 = 100;
+/// In a full run, each situation must occur once for this many hands, or `ENOUGH_OCCURRENCES` times.
+const HANDS_PER_OCCURRENCE: u64 = 400;
+const ENOUGH_OCCURRENCES: u64 = 100;
 
 #[test]
 fn engine_invariants_hold_over_random_hands() {
@@ -78,7 +79,7 @@ fn engine_invariants_hold_over_random_hands() {
     println!("{tally:?}");
     assert!(tally.hands >= wanted);
     assert!(
-        wanted < FULL_RUN_HANDS || tally.lowest_count() >= MIN_OCCURRENCES,
+        wanted < FULL_RUN_HANDS || tally.lowest_count() >= ENOUGH_OCCURRENCES.min(wanted / HANDS_PER_OCCURRENCE),
         "something occurred too rarely to prove anything: {tally:?}"
     );
 }

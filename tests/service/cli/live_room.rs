@@ -11,7 +11,7 @@ use support::test_dealer::TestDb;
 
 use crate::identity::auth_server::{AuthServer, issue_token, signing_key};
 
-support::on_both_stores!(load_refuses_only_a_database_with_other_wallets);
+support::on_both_stores!(load_refuses_only_a_database_with_other_wallets: slow);
 
 const LOAD: [&str; 5] = ["load", "--tables", "1", "--hands", "1"];
 const ROLES: [Role; 2] = [Role::Platform, Role::Cashier];

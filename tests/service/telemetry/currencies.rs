@@ -87,6 +87,7 @@ async fn chip_metrics_keep_currencies_apart(db: &TestDb) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn only_twenty_currencies_get_a_label() {
     let db = TestDb::sqlite();
     let (serve, address) = serve_with_metrics(&db);

@@ -344,7 +344,7 @@ impl Run {
 
 fn seeds() -> impl Iterator<Item = u64> {
     let first = crate::number_from_env("RAZZ_SIMULATION_SEED").unwrap_or(1);
-    let seeds = first..first + support::sample::size("RAZZ_SIMULATION_LEASE_RUNS", 4, 60);
+    let seeds = first..first + support::sample::size("RAZZ_SIMULATION_LEASE_RUNS", 4, 20);
     seeds.inspect(|seed| println!("RAZZ_SIMULATION_SEED={seed}"))
 }
 

@@ -93,6 +93,7 @@ async fn acknowledgement_stays_valid_after_further_play() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn rejected_acknowledgement_leaves_state_file_unchanged() {
     let mut audited = AuditedDb::new().await;
 

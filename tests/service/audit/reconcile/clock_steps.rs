@@ -51,6 +51,7 @@ async fn assert_finding_count(case: &str, wallets: &[Times], expected: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn step_that_dealers_follow_later_is_no_finding() {
     // Each case has a name, and the times of each wallet's records.
     let cases: [(&str, &[Times]); 8] = [
@@ -70,6 +71,7 @@ async fn step_that_dealers_follow_later_is_no_finding() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn step_excuses_only_what_both_kinds_of_time_show() {
     // Each case has a name, the times of each wallet's records, and the number of findings.
     let cases: [(&str, &[Times], usize); 7] = [
@@ -88,6 +90,7 @@ async fn step_excuses_only_what_both_kinds_of_time_show() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn step_at_a_table_is_no_finding_even_just_after_a_check() {
     let operations: [fn(u8) -> Operation; 2] =
         [|seed| Operation::Hand { table: 1, seed, calls: 1 }, |_| Operation::Change(1, add_chips("ann", 1))];

@@ -62,6 +62,7 @@ async fn check_deck_audit(mut owner: DbOwner) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn audit_with_keys_detects_altered_decks_on_sqlite() {
     check_deck_audit(DbOwner::sqlite().await).await;
 }

@@ -41,6 +41,7 @@ async fn findings_since(owner: &DbOwner, earlier: &Baselines, extent: Extent) ->
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn new_entry_in_closed_time_is_a_finding_on_sqlite() {
     check_new_entries(DbOwner::sqlite().await).await;
 }

@@ -99,6 +99,7 @@ async fn assert_only_signed_contradictions_are_findings(mut owner: DbOwner) {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn only_a_signed_contradiction_in_a_fork_alarm_is_a_finding() {
     assert_only_signed_contradictions_are_findings(DbOwner::sqlite().await).await;
 }

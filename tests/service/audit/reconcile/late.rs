@@ -71,6 +71,7 @@ async fn every_late_transfer_is_listed_as_a_warning() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn row_stored_early_is_only_a_warning_if_other_records_show_the_clock_step() {
     const HOUR: i64 = 3_600_000_000;
     let start = World::system().now() - 3 * HOUR;

@@ -102,6 +102,7 @@ fn lost(key: u8, count: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn decks_that_no_longer_open_give_one_finding_for_each_key_id() {
     let mut audited = AuditedDb::new().await;
     assert_exit(&audited.check_all_decks(&[1]), 0, &[]);
@@ -141,6 +142,7 @@ async fn deck_that_opens_for_the_first_time_does_not_hide_a_lost_one() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn counts_in_a_released_state_file_reveal_lost_decks() {
     // Each case has the key of the first deck, and the number of lost decks that the finding gives.
     for (first_key, count) in [(1, "2"), (9, "up to 2")] {
@@ -178,6 +180,7 @@ async fn keys_that_open_no_deck_fail_the_check() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn required_deck_that_never_opened_is_a_finding() {
     let mut audited = AuditedDb::new().await;
     audited.encrypt_decks([9, 1, 9]).await;
@@ -203,6 +206,7 @@ async fn required_deck_that_never_opened_is_a_finding() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn reconcile_and_backup_use_the_key_beside_the_database() {
     let mut audited = AuditedDb::new().await;
     let url = audited.owner.url();
@@ -236,6 +240,7 @@ async fn reconcile_and_backup_use_the_key_beside_the_database() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn reconcile_and_backup_use_the_keys_of_the_rooms_configuration_file() {
     let mut audited = AuditedDb::new().await;
     let (url, key_file) = (audited.owner.url(), audited.key_file(&[1]));
@@ -257,6 +262,7 @@ async fn reconcile_and_backup_use_the_keys_of_the_rooms_configuration_file() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn required_deck_that_a_service_cannot_open_is_a_finding() {
     for (key, code, words) in [(1, 0, "\nchecked: 3 decks"), (9, 1, "database: 1 deck could not be checked")] {
         let mut audited = AuditedDb::new().await;
@@ -403,6 +409,7 @@ async fn acknowledgement_of_lost_decks_survives_a_new_table() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn released_acknowledgements_of_lost_decks_still_apply() {
     for released in [HASHES_BY_TABLE, HASHES_BY_JOB] {
         let audited = AuditedDb::with_three_lost_decks(&[2]).await;
@@ -418,6 +425,7 @@ async fn released_acknowledgements_of_lost_decks_still_apply() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn released_acknowledgement_does_not_cover_a_change() {
     let changes = [
         // The hash in the finding's text covers every deck, and the acknowledgement also covers the first hand's rows.

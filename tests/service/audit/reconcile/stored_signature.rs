@@ -23,6 +23,7 @@ fn alter_digit(note: &str, position: usize) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn altered_signature_is_a_finding_and_an_unknown_key_is_a_warning() {
     let mut owner = DbOwner::sqlite().await;
     let books = owner.books(&history());

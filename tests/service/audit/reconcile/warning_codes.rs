@@ -67,6 +67,7 @@ async fn manual_lists_exactly_the_codes_of_the_api_and_the_json() {
 }
 
 #[tokio::test]
+#[ignore = "needs an optimised build: tests/run"]
 async fn each_anomaly_has_its_own_code() {
     let mut owner = DbOwner::sqlite().await;
     owner.start = FIXED_START;

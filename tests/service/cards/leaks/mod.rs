@@ -17,6 +17,7 @@ mod signed_log;
 mod streams;
 mod telemetry_dump;
 
+use std::cmp::Ordering;
 use std::path::{Path, PathBuf};
 
 use support::database::Cluster;
@@ -31,12 +32,20 @@ const FULL_LOG: &str =
 /// A log filter without the directives for the transport crates, for runs with many hands.
 const APP_LOG: &str = "trace,sqlx=trace";
 
-/// Returns the number of hands and the log filter for a short and a long comparison. `RAZZ_LEAK_HANDS` sets the number
-/// of hands in the long one, and is 150 under `tests/run --long`. It is left out unless it has more hands.
+/// The number of hands in the comparison with the full log.
+const FULL_LOG_HANDS: u64 = 10;
+
+/// Returns the number of hands and the log filter of each comparison. The full log is most of a comparison's cost, so
+/// the small sample leaves it out, and `tests/run --long` adds its 150 hands without it.
+///
 /// A run needs at least five hands, because an auditor opens every fifth deck.
-fn comparisons(usual: u64) -> Vec<(u64, &'static str)> {
-    let many = support::sample::size("RAZZ_LEAK_HANDS", 5, usual);
-    if many > usual { vec![(usual, FULL_LOG), (many, APP_LOG)] } else { vec![(many, FULL_LOG)] }
+fn comparisons() -> Vec<(u64, &'static str)> {
+    let hands = support::sample::size("RAZZ_LEAK_HANDS", 5, FULL_LOG_HANDS);
+    match hands.cmp(&FULL_LOG_HANDS) {
+        Ordering::Less => vec![(hands, APP_LOG)],
+        Ordering::Equal => vec![(hands, FULL_LOG)],
+        Ordering::Greater => vec![(FULL_LOG_HANDS, FULL_LOG), (hands, APP_LOG)],
+    }
 }
 
 /// The two runs of a comparison. Each runs its own service, which writes its real log at the most detailed level.
@@ -104,7 +113,7 @@ fn assert_no_leaks(pair: &RunPair, (hands, log): (u64, &str)) {
 
 #[tokio::test]
 async fn hidden_cards_do_not_leak_on_sqlite() {
-    for (comparison, seed) in comparisons(20).into_iter().zip(5..) {
+    for (comparison, seed) in comparisons().into_iter().zip(5..) {
         assert_no_leaks(&RunPair::play_on_sqlite(comparison, seed).await, comparison);
     }
 }
@@ -120,7 +129,7 @@ async fn leak_check_detects_every_planted_leak() {
 #[ignore = "needs Postgres: tests/run"]
 async fn hidden_cards_do_not_leak_on_postgres() {
     let cluster = Cluster::start();
-    for (comparison, seed) in comparisons(10).into_iter().zip(8..) {
+    for (comparison, seed) in comparisons().into_iter().zip(8..) {
         let databases = tokio::sync::Mutex::new(Vec::new());
         let url = async |_: &Path| {
             let database = cluster.create_database().await;

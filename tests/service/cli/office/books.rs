@@ -86,6 +86,7 @@ async fn days_end_at_local_midnight_when_summer_time_begins(db: &TestDb) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn books_and_statements_say_what_they_cover() {
     let db = TestDb::sqlite();
     let server = serve_payments(&db, "").await;
@@ -118,6 +119,7 @@ async fn books_and_statements_say_what_they_cover() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn csv_warns_if_it_covers_only_the_default_currency() {
     let db = TestDb::sqlite();
     let server = serve_payments(&db, "").await;

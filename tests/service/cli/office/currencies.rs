@@ -12,6 +12,7 @@ use super::{OfficeCli, assert_contains};
 support::on_both_stores!(current_books_agree_in_each_currency, current_books_find_extra_chips_in_a_named_currency);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn screens_and_lists_of_one_player_cover_all_currencies() {
     let db = TestDb::sqlite();
     let mut server = TestServer::with_store(db.store().await).await;

@@ -8,6 +8,7 @@ use super::mock_server::start_mock;
 use super::{OfficeCli, assert_contains};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn every_report_fails_if_an_entry_is_unreadable() {
     let db = TestDb::sqlite();
     let server = serve_payments(&db, "UPDATE wallet_records SET bytes = x'00' WHERE player = 'bob'").await;

@@ -12,7 +12,7 @@ use support::test_server::TestServer;
 use super::tables::{CUP, create_cup};
 use super::{DEFAULT_CURRENCY, copy, deposit, list, open_room, send, send_all, start_server};
 
-support::on_both_stores!(list_has_exactly_the_lost_requests_in_a_workable_order);
+support::on_both_stores!(list_has_exactly_the_lost_requests_in_a_workable_order: slow);
 
 /// Collations sort these IDs differently from Rust, and SQL and JSON must not change the last one.
 const PLAYERS: [&str; 4] = ["ann", "Bob", "ann-2", r#"--Z'o"e,\;"#];

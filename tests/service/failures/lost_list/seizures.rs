@@ -7,9 +7,9 @@ use support::test_dealer::TestDb;
 use super::{NO_DEPARTURES, assert_refused, copy, deposit, list, lose, run_list, send_all, start_server, without};
 
 support::on_both_stores!(
-    half_a_seizure_is_never_listed_as_a_withdrawal,
-    seizure_keeps_its_place_after_a_clock_step,
-    each_line_keeps_the_case_of_its_record,
+    half_a_seizure_is_never_listed_as_a_withdrawal: slow,
+    seizure_keeps_its_place_after_a_clock_step: slow,
+    each_line_keeps_the_case_of_its_record: slow,
     only_a_stop_that_has_not_ended_is_noted,
 );
 

@@ -62,6 +62,7 @@ fn order_of_players_is_their_position_and_seats_only_number_them() {
 }
 
 #[test]
+#[ignore = "needs an optimised build: tests/run"]
 fn cap_is_the_standard_field_unless_the_rules_are_named() {
     const FIELD: &str = "max_completion_betting_or_raising_count";
     let limit = |raises: u8| format!("the limit of {raises} raises is reached");

@@ -10,7 +10,7 @@ use super::restored_room::{LOG_NAME, Room};
 use super::{add_leaves, assert_contains, stop_dealer, wait_until_signed};
 
 support::on_both_stores!(
-    dealer_and_commands_use_the_key_of_the_latest_restore,
+    dealer_and_commands_use_the_key_of_the_latest_restore: slow,
     held_database_is_never_signed_under_its_stored_name,
     start_if_unused_signs_only_an_unused_database,
 );

@@ -13,7 +13,7 @@ use super::restored_room::{LOG_NAME, Room};
 use super::{TestDir, add_leaves, assert_contains, run_expecting, stop_dealer, wait_until_signed};
 
 support::on_both_stores!(
-    log_of_a_restored_room_continues_through_a_rotation,
+    log_of_a_restored_room_continues_through_a_rotation: slow,
     log_rotation_can_be_killed_at_each_write: ["needs strace: tests/run", "needs Postgres: tests/run"],
     log_rotation_refuses_the_key_of_another_log,
     replaced_key_verifies_a_backup_but_gets_no_successor,

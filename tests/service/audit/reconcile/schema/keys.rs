@@ -9,7 +9,7 @@ use support::test_dealer::TestDb;
 use super::{assert_passes, drop_request_key, play, reconcile, run_as_owner, schema_findings};
 
 support::on_both_stores!(
-    printed_sql_repairs_each_kind_of_lost_key,
+    printed_sql_repairs_each_kind_of_lost_key: slow,
     other_commands_open_a_database_without_a_key,
     key_under_another_name_still_recognises_a_retry,
     payment_that_was_booked_twice_can_be_kept,

@@ -78,6 +78,7 @@ pub(super) async fn check_alterations(cases: &[Case]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn altered_tables_are_reported() {
     check_alterations(ALTERATIONS).await;
 }
@@ -108,6 +109,7 @@ async fn file_in_utf16_is_reported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn redefined_table_is_reported() {
     let played = PlayedDb::new().await;
 
@@ -135,6 +137,7 @@ async fn false_index_is_reported_by_a_full_audit() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn maintenance_and_backups_cause_no_finding() {
     let played = PlayedDb::new().await;
     let path = played.copy();
@@ -152,6 +155,7 @@ async fn maintenance_and_backups_cause_no_finding() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs an optimised build: tests/run"]
 async fn file_of_each_schema_version_passes() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("old.db");

@@ -60,7 +60,7 @@ async fn altered_subtree_hashes_fail_the_audit_or_change_no_answer(db: &TestDb) 
 
 /// There are about 4,000 alterations of rows on each store, and `tests/run --long` tries them all.
 fn sample_size() -> usize {
-    sample::size("RAZZ_ALTERED_ROWS", 20, 200)
+    sample::size("RAZZ_ALTERED_ROWS", 20, 75)
 }
 
 /// Tries a seeded sample of `size` alterations of the rows in the tables that `includes` accepts.

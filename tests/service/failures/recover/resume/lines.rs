@@ -13,7 +13,7 @@ use support::test_dealer::{TestDb, TestDealer, sealing_key};
 use super::room::{Contents, IN_WALLET, Room, STACK, assert_exit, fetch_table, payment, stop, suggested_lines};
 
 support::on_both_stores!(
-    withdrawal_that_lacks_chips_makes_only_its_player_wait,
+    withdrawal_that_lacks_chips_makes_only_its_player_wait: slow,
     set_level_returns_each_table_to_the_level,
 );
 

@@ -21,9 +21,9 @@ use room::{Contents, IN_WALLET, LOG_NAME, Room, STACK, assert_exit, fetch_table,
 
 support::on_both_stores!(
     restore_repeats_what_was_lost_and_leaves_play_stopped,
-    each_restore_of_one_backup_gets_its_own_log,
-    planned_move_keeps_the_log_and_the_open_hand,
-    list_from_an_outdated_old_database_is_called_incomplete,
+    each_restore_of_one_backup_gets_its_own_log: slow,
+    planned_move_keeps_the_log_and_the_open_hand: slow,
+    list_from_an_outdated_old_database_is_called_incomplete: slow,
 );
 
 fn printed_verifier(ended: &RunOutput) -> Verifier {

@@ -14,9 +14,9 @@ use support::test_server::TestServer;
 use super::room::{Contents, IN_WALLET, Room, STACK, assert_exit, fetch_table, stop, suggested_lines};
 
 support::on_both_stores!(
-    hand_that_staff_have_voided_is_not_paid_although_it_is_due,
-    card_keys_guest_lists_and_the_end_of_the_lease_are_repeated,
-    only_a_cash_table_in_a_currency_of_the_departures_is_closed,
+    hand_that_staff_have_voided_is_not_paid_although_it_is_due: slow,
+    card_keys_guest_lists_and_the_end_of_the_lease_are_repeated: slow,
+    only_a_cash_table_in_a_currency_of_the_departures_is_closed: slow,
 );
 
 /// Returns the method of each request in a list.

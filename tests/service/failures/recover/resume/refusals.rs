@@ -13,7 +13,7 @@ use support::wait::TIMEOUT;
 use super::room::{Contents, LOG_NAME, Room, assert_exit, finish, payment, stop, suggested_lines};
 
 support::on_both_stores!(
-    rewritten_log_is_not_signed,
+    rewritten_log_is_not_signed: slow,
     hand_without_its_deck_key_is_voided_only_on_request,
     missing_unique_key_is_refused,
 );

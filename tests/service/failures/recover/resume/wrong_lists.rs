@@ -10,8 +10,8 @@ use support::wait::TIMEOUT;
 use super::room::{Contents, IN_WALLET, Room, assert_exit, payment, stop};
 
 support::on_both_stores!(
-    list_that_is_cut_or_belongs_elsewhere_changes_nothing,
-    list_and_old_database_of_an_earlier_restore_are_refused,
+    list_that_is_cut_or_belongs_elsewhere_changes_nothing: slow,
+    list_and_old_database_of_an_earlier_restore_are_refused: slow,
 );
 
 /// Pays one chip to player 1 through a dealer.
