@@ -5,19 +5,21 @@ use std::time::{Duration, UNIX_EPOCH};
 use razz_dealer::internal::world::World;
 use razz_dealer::pb;
 use serde_json::{Value, json};
-use support::requests::{ONE_HOUR, STAKES, TABLE, create, settings, update};
+use support::requests::{ONE_HOUR, STAKES, TABLE, create, deal, settings, update, void};
 use support::test_dealer::TestDb;
 use support::test_server::TestServer;
 
 use super::{
-    DEFAULT_CURRENCY, NO_DEPARTURES, assert_refused, copy, deposit, list, lose, parse_list, run_list, send_all,
-    start_server,
+    DEFAULT_CURRENCY, NO_DEPARTURES, assert_refused, copy, deposit, list, lose, open_room, parse_list, run_list,
+    send_all, start_server,
 };
 
 support::on_both_stores!(
     departures_are_refused_for_a_seamless_or_unknown_currency,
     departure_is_found_despite_a_damaged_record_and_a_long_divergence,
     running_levels_come_with_a_line_that_sets_them_back,
+    seats_that_were_not_checked_are_named,
+    damaged_end_of_an_open_hand_is_named,
 );
 
 pub const CUP: &str = "0198c0de-0000-7000-8000-0000000000bb";
@@ -71,6 +73,8 @@ async fn departures_are_refused_for_a_seamless_or_unknown_currency(db: &TestDb) 
 
     let unknown = run_list(&db.dealer_url(), &restored.dealer_url(), &["--departures", "", "default"]);
     assert_refused(&unknown, "no table has the currency 'default'");
+    let both = run_list(&db.dealer_url(), &restored.dealer_url(), &["--departures", "", "--omit-payments", ""]);
+    assert_refused(&both, "the currency '' is in both --departures and --omit-payments");
 }
 
 async fn departure_is_found_despite_a_damaged_record_and_a_long_divergence(old: &TestDb) {
@@ -118,4 +122,44 @@ async fn running_levels_come_with_a_line_that_sets_them_back(old: &TestDb) {
     assert_eq!(super::without(&line, &["minutesLeft"]), json!({"call": "SetLevel", "currency": "cup", "level": 2}));
     // The second level had 50 minutes left when the table was created.
     assert!((45..=50).contains(&line["minutesLeft"].as_u64().expect("minutes")), "{line}");
+}
+
+async fn seats_that_were_not_checked_are_named(old: &TestDb) {
+    let mut server = open_room(old).await;
+    create_cup(&mut server, CUP, "cup").await;
+    let seats = [
+        deposit("ann", 500, "in"),
+        take_seat("ann", "sit"),
+        json!({"call": "Deposit", "playerId": "bob", "currency": "cup", "amount": 500, "requestId": "in"}),
+        json!({"call": "TakeSeat", "tableId": CUP, "playerId": "bob", "amount": 500, "requestId": "sit"}),
+    ];
+    send_all(server, &seats).await;
+    let restored = copy(old).await;
+    let cash = "the cash seats in these currencies were not checked for departures: ''";
+    let tournament = "the tournament seats in these currencies stay as they are: 'cup'";
+
+    for (currency, is_named) in [("cup", true), ("", false)] {
+        let (_, notes) = list(old, &restored, &["--departures", currency]);
+
+        assert_eq!([notes.contains(cash), notes.contains(tournament)], [is_named; 2], "{notes}");
+    }
+}
+
+async fn damaged_end_of_an_open_hand_is_named(old: &TestDb) {
+    let seats = ["ann", "bob"].map(|player| [deposit(player, 500, "in"), take_seat(player, player)]).concat();
+    send_all(open_room(old).await, &seats).await;
+    let mut server = start_server(old).await;
+    let hand = server.client.dealer.deal(deal(1)).await.expect("a deal").into_inner().hand.expect("a hand");
+    server.stop().await;
+    let restored = copy(old).await;
+    let mut server = start_server(old).await;
+    server.client.dealer.void_hand(void(&hand.hand_id, "Collusion")).await.expect("voided");
+    server.stop().await;
+    old.tamper("UPDATE hand_records SET bytes = hash WHERE seq = 2").await;
+
+    let (lines, notes) = list(old, &restored, NO_DEPARTURES);
+
+    assert_eq!(lines, [] as [Value; 0]);
+    let note = format!("record 2 of hand {} is damaged. Check whether staff have voided it", hand.hand_id);
+    assert!(notes.contains(&note), "{notes}");
 }

@@ -2,8 +2,10 @@
 
 mod kills;
 mod lines;
+mod obstacles;
 mod protections;
 mod refusals;
+mod rejections;
 mod repeated;
 mod room;
 mod wrong_lists;

@@ -3,13 +3,12 @@
 use razz_dealer::internal::client::Client;
 use razz_dealer::internal::engine::Action;
 use razz_dealer::internal::fairness::CardSecret;
-use razz_dealer::{keyfile, pb};
+use razz_dealer::pb;
 use serde_json::Value;
 use support::requests::{
     TABLE, UNKNOWN_ID, act, close_after_hand, create, deal, player, set_card_key, settings, update, void,
 };
-use support::test_dealer::{TestDb, TestDealer};
-use support::test_server::TestServer;
+use support::test_dealer::TestDb;
 
 use super::room::{Contents, IN_WALLET, Room, STACK, assert_exit, fetch_table, stop, suggested_lines};
 
@@ -34,12 +33,6 @@ async fn read_guests(client: &mut Client, table: &str) -> Option<Vec<String>> {
     Some(fetch_table(client, table).await.settings?.guests?.player_ids)
 }
 
-async fn serve_without_jobs(room: &Room, db: &TestDb) -> TestServer {
-    let keys = keyfile::load(room.path("deck.key").as_ref()).expect("a key file").expect("a key");
-    let dealer = TestDealer::open(db, keys).await;
-    TestServer::serve(dealer.store, dealer.dealer, Into::into).await
-}
-
 async fn hand_that_staff_have_voided_is_not_paid_although_it_is_due(old: &TestDb) {
     let (room, dealer, mut client) = Room::with_players(old).await;
     let settle_after = Some(prost_types::Duration { seconds: 0, nanos: 1_000_000 });
@@ -47,8 +40,7 @@ async fn hand_that_staff_have_voided_is_not_paid_although_it_is_due(old: &TestDb
     client.tables.update_table(at_once).await.expect("updated");
     stop(dealer, client);
 
-    // These servers run no jobs, so the hand stays open although it is due.
-    let mut server = serve_without_jobs(&room, old).await;
+    let mut server = room.serve_without_jobs(old).await;
     let hands = &mut server.client.dealer;
     let mut hand = hands.deal(deal(1)).await.expect("a deal").into_inner().hand.expect("a hand");
     for action in [Action::BringIn, Action::Fold] {
@@ -57,7 +49,7 @@ async fn hand_that_staff_have_voided_is_not_paid_although_it_is_due(old: &TestDb
     }
     server.stop().await;
     let db = room.copy(old).await;
-    let mut server = serve_without_jobs(&room, old).await;
+    let mut server = room.serve_without_jobs(old).await;
     server.client.dealer.void_hand(void(&hand.hand_id, "Collusion")).await.expect("voided");
     server.stop().await;
 

@@ -7,14 +7,15 @@ use razz_dealer::internal::client::Client;
 use razz_dealer::internal::evidence::Checkpoint;
 use razz_dealer::internal::store::StoredLog;
 use razz_dealer::internal::store::staff::StaffQuery;
-use razz_dealer::pb;
+use razz_dealer::{keyfile, pb};
 use serde_json::{Value, json};
 use support::command::{Process, RunOutput, ServeProcess, command, run};
 use support::database::ACQUIRE_TIMEOUT;
 use support::fleet::Fleet;
 use support::requests::{ONE_HOUR, TABLE, create, deal, deposit, get_table, player, settings, take_seat};
 use support::six_max::player_id;
-use support::test_dealer::TestDb;
+use support::test_dealer::{TestDb, TestDealer};
+use support::test_server::TestServer;
 use support::wait::TIMEOUT;
 use support::wallet_of;
 use tempfile::TempDir;
@@ -80,6 +81,13 @@ impl Room {
 
     pub fn serve(&self, db: &TestDb) -> ServeProcess {
         ServeProcess::spawn(self.command(db, &["serve", "--listen", "127.0.0.1:0", "--log-json"]))
+    }
+
+    /// Starts a server that runs no jobs, so that a hand stays open although it is due.
+    pub async fn serve_without_jobs(&self, db: &TestDb) -> TestServer {
+        let keys = keyfile::load(self.path("deck.key").as_ref()).expect("a key file").expect("a key");
+        let dealer = TestDealer::open(db, keys).await;
+        TestServer::serve(dealer.store, dealer.dealer, Into::into).await
     }
 
     /// Returns a copy of a database that no dealer is using.
