@@ -37,7 +37,9 @@ pub struct ManArgs {
 pub(super) fn print_completions(args: CompletionsArgs) -> u8 {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "razz-dealer", &mut script);
-    say!("{}", String::from_utf8_lossy(&script).trim_end());
+    // For bash, clap_complete 4.6 spells the hyphen in our name in two ways, so no subcommand's case would match.
+    let script = String::from_utf8_lossy(&script).replace("razz__subcmd__dealer", "razz__dealer");
+    say!("{}", script.trim_end());
     CLEAN
 }
 

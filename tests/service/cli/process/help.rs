@@ -95,11 +95,15 @@ fn shell_completions_include_commands_and_options() {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("razz-dealer");
     std::fs::write(&path, script).expect("written");
-    // Call the completion function as bash does when a user types `razz-dealer rec` and presses Tab.
-    let typed = "source \"$1\"; COMP_WORDS=(razz-dealer rec); COMP_CWORD=1; \
-                 _razz__dealer razz-dealer rec razz-dealer; echo \"${COMPREPLY[*]}\"";
-    let ended = Command::new("bash").args(["-c", typed, "bash"]).arg(&path).output_with_timeout().expect("bash");
-    assert_eq!(String::from_utf8_lossy(&ended.stdout), "reconcile recover\n", "{ended:?}");
+    // Call the completion function as bash does when a user types these words and presses Tab.
+    let tab = r#"source "$0"; COMP_WORDS=(razz-dealer "$@"); COMP_CWORD=$#;
+        _razz__dealer razz-dealer "${COMP_WORDS[$#]}" "${COMP_WORDS[$# - 1]}"; echo "${COMPREPLY[*]}""#;
+    for (typed, offered) in [("rec", "reconcile recover"), ("tokens iss", "issue"), ("tokens issue --ro", "--role")] {
+        let mut bash = Command::new("bash");
+        let ended = bash.args(["-c", tab]).arg(&path).args(typed.split(' ')).output_with_timeout().expect("bash");
+
+        assert_eq!(String::from_utf8_lossy(&ended.stdout).trim_end(), offered, "{ended:?}");
+    }
 
     for shell in ["zsh", "fish", "elvish", "powershell"] {
         assert_contains(&run_expecting(&["completions", shell], 0).out, &["rng-report"]);
