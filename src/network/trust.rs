@@ -18,9 +18,12 @@ use x509_cert::spki::ObjectIdentifier;
 
 use crate::os::input;
 
+/// The keys that TLS can use, in a certificate and in its CA.
+pub(crate) const KEY_TYPES: &str = "RSA with at least 2048 bits, P-256, P-384, P-521 or Ed25519";
+
 /// The advice for a certificate whose signature OpenSSL can verify but rustls cannot.
-pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256 or SHA-384, and an RSA, P-256 or \
-    P-384 key. RSA-PSS needs `-sigopt rsa_pss_saltlen:digest`";
+pub(crate) const SIGNATURE_ADVICE: &str = "Sign the certificate with SHA-256, SHA-384 or SHA-512, and an RSA, P-256, \
+    P-384, P-521 or Ed25519 key. RSA-PSS needs `-sigopt rsa_pss_saltlen:digest`";
 
 /// The system's CA bundle on macOS, which has no certificate directory.
 const MACOS_CA_BUNDLE: &str = "/etc/ssl/cert.pem";

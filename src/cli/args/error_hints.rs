@@ -6,7 +6,7 @@ use tokio_rustls::rustls::CertificateError;
 
 use crate::cli::output::{format_error_chain, replace_error_message, warn};
 use crate::client::{Address, Code, Diagnosis, Reason, Tls, as_failed_call, diagnose, is_connection_loss};
-use crate::network::trust::SIGNATURE_ADVICE;
+use crate::network::trust::{KEY_TYPES, SIGNATURE_ADVICE};
 use crate::os::input;
 use crate::pb::ErrorReason;
 use crate::text::escape_line;
@@ -199,9 +199,10 @@ impl Target {
                 "for another host name{}: use a name from its subjectAltName in --connect, or reissue it",
                 format_host_names(why)
             ),
-            Why::BadSignature | Why::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
-                "whose signature does not match the trusted CA of that name: give --ca the CA that signed it"
-            }
+            Why::BadSignature | Why::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => &format!(
+                "whose signature does not match the trusted CA of that name: give --ca the CA that signed it. That \
+                 CA's key must be {KEY_TYPES}"
+            ),
             Why::UnsupportedSignatureAlgorithmContext { .. } => {
                 &format!("with an unsupported signature. {SIGNATURE_ADVICE}")
             }
@@ -231,10 +232,10 @@ fn tls_files_error_message(tls: &Tls) -> String {
     }
 
     let expected = match (&tls.identity, &tls.ca) {
-        (Some(_), _) => {
+        (Some(_), _) => &format!(
             "--certificate needs an X.509 version 3 certificate, --certificate-key its unencrypted private key, and \
-             any --ca a CA certificate, all as PEM"
-        }
+             any --ca a CA certificate, all as PEM. The key must be {KEY_TYPES}"
+        ),
         (None, Some(_)) => "--ca needs CA certificates as PEM",
         (None, None) => {
             "no trusted CA was found on this system: check SSL_CERT_FILE, or add --ca FILE. If the service has no TLS, \

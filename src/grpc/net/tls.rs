@@ -20,7 +20,7 @@ use x509_cert::Certificate;
 use x509_cert::der::Decode;
 use zeroize::Zeroizing;
 
-use crate::network::trust::crypto_provider;
+use crate::network::trust::{KEY_TYPES, crypto_provider};
 use crate::os::input;
 use crate::telemetry;
 use crate::world::{Stopwatch, World};
@@ -179,6 +179,12 @@ impl TlsFiles {
         let key = parse_key(&contents.key).with_context(|| self.key.display().to_string())?;
 
         let provider = crypto_provider();
+        anyhow::ensure!(
+            provider.key_provider.load_private_key(key.clone_key()).is_ok(),
+            "{} has a key that TLS cannot use: its type must be {KEY_TYPES}",
+            self.key.display()
+        );
+
         let builder =
             ServerConfig::builder_with_provider(Arc::clone(&provider)).with_safe_default_protocol_versions()?;
         let builder = match (&self.client_ca, &contents.client_ca) {

@@ -40,7 +40,7 @@ const TLS_ADVICE: [(&str, &str); 7] = [
     ("not valid for name", CERTIFICATE_ADVICE),
     ("UnknownIssuer", "Set sslrootcert to the certificate of the CA that signed the server's certificate"),
     ("BadSignature", "Set sslrootcert to the certificate of the CA that signed the server's certificate"),
-    ("HandshakeFailure", "The server must offer TLS 1.2 or newer, with an RSA, P-256, P-384 or Ed25519 key"),
+    ("HandshakeFailure", "The server must offer TLS 1.2 or newer, with an RSA, P-256, P-384, P-521 or Ed25519 key"),
 ];
 
 /// The reason why a statement failed.

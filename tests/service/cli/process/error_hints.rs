@@ -170,6 +170,25 @@ fn each_tls_error_suggests_a_fix() {
 }
 
 #[test]
+#[ignore = "needs openssl: tests/run"]
+fn unsupported_tls_key_is_not_called_the_wrong_key() {
+    for kind in ["rsa:1024", "ed448"] {
+        let folder = WorkDir::new();
+        let request = format!("req -x509 -newkey {kind} -nodes -subj /CN=localhost -keyout own.key -out own.pem");
+        let mut openssl = std::process::Command::new("openssl");
+        let created = openssl.args(request.split(' ')).current_dir(folder.0.path()).output().expect("openssl");
+        assert!(created.status.success(), "{created:?}");
+
+        let dealer = folder.run("serve --listen 127.0.0.1:0 --tls-certificate own.pem --tls-key own.key", 2);
+        let client = folder.run("tables --ca own.pem --certificate own.pem --certificate-key own.key", 3);
+
+        for error in [dealer.err, client.err] {
+            assert_contains(&error, &["must be RSA with at least 2048 bits"]);
+        }
+    }
+}
+
+#[test]
 #[ignore = "needs an optimised build: tests/run"]
 fn token_errors_explain_how_to_get_a_valid_token() {
     let folder = WorkDir::new();
