@@ -178,8 +178,8 @@ enum Command {
     /// Play many tables concurrently through the real service, and measure its performance.
     #[command(
         after_help = "Never use this command on a real room. It creates tables, players and chips, and they cannot \
-                      be deleted. If the database has wallets that it did not create, it warns, and waits ten \
-                      seconds before it writes.\n\n\
+                      be deleted. It refuses a database with wallets that it did not create, unless you add \
+                      --allow-live-room.\n\n\
                       A request that gets no response is retried with the same request_id, at another address if \
                       there are several. Exit codes: 1 if the service rejects a request, 3 if it does not respond \
                       for a minute."
