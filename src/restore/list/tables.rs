@@ -167,7 +167,7 @@ pub(super) async fn check_currencies(old: &mut RecordReader, currencies: &BTreeS
     if let Some((currency, request_id)) = examples.iter().find(|(name, _)| currencies.contains(name.as_str())) {
         bail!(
             "the payment {} shows that the currency {} has a seamless wallet, which would pay the stacks twice. Leave \
-             it out of --departures, and see docs/api/wallets.md#after-a-restore",
+             it out of --departures, and see docs/api/seamless-wallets.md#after-a-restore",
             quote(request_id),
             quote(currency)
         );

@@ -248,7 +248,7 @@ class Cases(Scene):
         self.leave()
         for words in ("sync", "resume"):
             self.call(words, 3, "RESUME_TOKEN_INVALID")
-        self.call("status", 3, "wallets.md#after-a-restore")
+        self.call("status", 3, "seamless-wallets.md#after-a-restore")
         self.assertEqual(self.chips(), (1000, 400, 0))
         self.dealer.restore(newest)
         self.call("fund q ann -1000", 3)
