@@ -1,7 +1,8 @@
 """A seamless wallet: you keep the accounts, and chips are at the dealer only while a player sits.
 
-docs/api/wallets.md explains the protocol. Use exactly one file per currency. Concurrent runs lock the file, so payments
-are made one at a time. A file from an earlier version is upgraded, and that version must not use it afterwards.
+docs/api/seamless-wallets.md explains the protocol. Use exactly one file per currency. Concurrent runs lock the file, so
+payments are made one at a time. A file from an earlier version is upgraded, and that version must not use it
+afterwards.
 Tokens and certificates are UTF-8, or UTF-16 with a byte order mark. The rake stays at the dealer.
 
 Every command prints the pending calls, as in `queued: withdraw out-3 ann 400 PLAYER_SUSPENDED`, and all except `status`
