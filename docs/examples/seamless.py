@@ -617,7 +617,8 @@ def main(words: list[str]) -> int:
         print(f"{stop.words}: {stop}", file=sys.stderr)
         if "RESUME_TOKEN_INVALID" in str(stop):
             # The dealer's message suggests an older token, which suits only readers that make no payments.
-            print("Do not change this file's token. Follow docs/api/seamless-wallets.md#after-a-restore.", file=sys.stderr)
+            advice = "Do not change this file's token. Follow docs/api/seamless-wallets.md#after-a-restore."
+            print(advice, file=sys.stderr)
         return stop.code
     return 0
 
