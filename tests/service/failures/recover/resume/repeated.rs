@@ -14,7 +14,10 @@ use super::room::{Contents, IN_WALLET, Room, STACK, assert_exit, stop};
 use crate::staff::seizures::seize;
 use crate::staff::{reinstate, suspend};
 
-support::on_both_stores!(feed_marks_only_the_repeated_payments: slow, retry_without_a_case_id_matches_the_repeated_request: slow);
+support::on_both_stores!(
+    feed_marks_only_the_repeated_payments: slow,
+    retry_without_a_case_id_matches_the_repeated_request: slow,
+);
 
 /// Takes a backup, sends requests that it lacks, and restores it with the list of `recover --old`.
 async fn lose_and_restore(old: &TestDb, send: impl AsyncFnOnce(&mut Client)) -> (Room, TestDb) {
